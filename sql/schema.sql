@@ -66,6 +66,7 @@ create table queen.queues (
     reads_partition_by text,                          -- same, data.PATH or headers.NAME
     reads_start text,                                 -- now or all
     reads_dedup_by text,                              -- transactionId or message; NULL = nobody has chosen. It outlasts reads_from.
+    retention_bytes bigint,                           -- of its segments; 0 = no limit
     primary key (id),
     unique (name)
 );
@@ -77,6 +78,7 @@ create index queues_listed on queues ((octet_length(name) > 512), name collate "
 create index queues_namespace on queues (namespace);
 create index queues_redriving on queues (id) where (sqs -> 'attributes') ? 'RedrivePolicy';
 create index queues_reopened on queues (reopened_at) where reopened_at is not null;
+create index queues_size_limited on queues (id) where retention_enabled and retention_bytes > 0;
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
 create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
@@ -167,6 +169,36 @@ create table queen.log_spared (
 );
 create index log_spared_keep_last on log_spared (queue_id, keep_last);
 create index log_spared_oldest_live on log_spared (queue_id, oldest_live_at);
+
+-- The keeper's count of a queue with retentionBytes (functions/retention/README.md). Read it through queue_bytes_v1.
+create table queen.queue_bytes (
+    queue_id uuid not null,
+    generation bigint not null default 0,              -- every write raises it
+    bytes bigint not null default 0,                   -- the sum of its spans
+    is_complete boolean not null default false,        -- every partition has been counted once
+    pass_at timestamptz not null default '-infinity',  -- when the last pass through the written partitions began
+    horizon timestamptz not null default '-infinity',  -- the start of the oldest transaction that was open then
+    next_write_at timestamptz,                         -- the last_write_at at which that pass goes on; NULL = it has ended
+    primary key (queue_id, generation)
+);
+
+-- The size of up to 64 consecutive segments of such a queue.
+create table queen.log_spans (
+    queue_id uuid not null,
+    partition_id uuid not null,
+    base_offset bigint not null,
+    end_offset bigint not null,  -- inclusive
+    segments int not null,
+    bytes bigint not null,
+    primary key (queue_id, partition_id, end_offset)
+);
+
+-- A partition of such a queue that has lost messages, or whose count is unfinished. Rows may repeat.
+create table queen.log_recounts (
+    queue_id uuid not null,
+    partition_id uuid not null
+);
+create index log_recounts_queue on log_recounts (queue_id);
 
 -- Consecutive messages of one partition, compressed into one row. Offsets have no gaps, and segments go only from the low end.
 -- There is no foreign key: a function that deletes a partition must delete these rows, or add it to log_deleted_partitions.
@@ -1317,7 +1349,7 @@ create table queen.queue_fetches (
     primary key (queue_id)
 );
 
--- What age limits have deleted before a group had finished it (group_losses_note_v1). The roll-up deletes a row with its group,
+-- What age and size limits have deleted before a group had finished it (group_losses_note_v1). The roll-up deletes a row with its group,
 -- and that of group 0 an hour after its last loss.
 create table queen.group_losses (
     queue_id uuid not null,
@@ -1396,7 +1428,7 @@ create index group_lag_periods_until on group_lag_periods (until);
 -- What one run of retention deleted from a queue under one rule.
 create table queen.retention_history (
     queue_id uuid not null,
-    retention_type text not null,  -- retention, completed_retention or max_wait_time_eviction
+    retention_type text not null,  -- retention (by age or size), completed_retention or max_wait_time_eviction
     segments bigint not null,
     messages bigint not null,
     executed_at timestamptz not null default clock_timestamp()

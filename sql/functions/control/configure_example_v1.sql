@@ -16,7 +16,9 @@ declare
     end;
     v_count numeric;
 begin
-    if c_per_second is null then
+    if p_unit = 'bytes' then
+        return ', such as 1000000000 for a gigabyte';
+    elsif c_per_second is null then
         return format(', such as %s', greatest(p_low, 30));
     end if;
     -- Letter case counts, because M could mean months. Three decimal places could be thousands.

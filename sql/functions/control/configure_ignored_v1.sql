@@ -54,7 +54,8 @@ as $$
             when sent.key = 'retentionKeepLast'
                 and p_stored -> 'maxWaitTimeSeconds' = '0'
                 and (p_stored -> 'retentionEnabled' = 'false'
-                     or p_stored @> '{"retentionSeconds": 0, "completedRetentionSeconds": 0}')
+                     or p_stored @> '{"retentionSeconds": 0, "completedRetentionSeconds": 0}'
+                     and coalesce(p_stored -> 'retentionBytes', '0') = '0')
                 then 'option retentionKeepLast has no effect until retentionSeconds, '
                      'completedRetentionSeconds or maxWaitTimeSeconds deletes messages'
             when spec.is_unused

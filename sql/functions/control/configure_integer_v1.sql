@@ -27,9 +27,16 @@ begin
             using errcode = '22023';
     end if;
     v_number := p_value #>> '{}';
-    if v_number <> trunc(v_number) or v_number not between -2147483648 and 2147483647 then
-        raise exception '% must be a whole number of 32 bits, found %',
-            p_name, left(v_number::text, 64)
+    if v_number <> trunc(v_number)
+        or v_number not between -2147483648 and greatest(p_high, 2147483647)
+    then
+        raise exception '% must be a whole number %, found %',
+            p_name,
+            case
+                when p_high > 2147483647 then format('from %s to %s', p_low, p_high)
+                else 'of 32 bits'
+            end,
+            left(v_number::text, 64)
             using errcode = '22023';
     end if;
     if p_refuse and v_number not between p_low and p_high then

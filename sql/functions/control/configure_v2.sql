@@ -116,14 +116,15 @@ begin
     v_options := queen.reader_options_meant_v1(
         v_old_row, v_options, p_checked, v_defaults,
         case when not p_literal then queen.configure_client_defaults_v1(v_sent) end);
-    -- A profile must not start to delete unconsumed messages, by a period that has had no effect so
-    -- far.
+    -- A profile must not start to delete unconsumed messages, by a period or size limit that has
+    -- had no effect so far.
     v_dormant :=
         v_defaults ? 'retention_enabled'
         and v_mode = 'merge'
-        and not v_options ?| '{retentionEnabled,retentionSeconds}'
+        and not v_options ? 'retentionEnabled'
         and v_old -> 'retention_enabled' = 'false'
-        and v_old -> 'retention_seconds' <> '0';
+        and (v_old_row.retention_seconds > 0 and not v_options ? 'retentionSeconds'
+             or v_old_row.retention_bytes > 0 and not v_options ? 'retentionBytes') is true;
 
     -- 4. Compute the new value of each option.
     v_new := v_old;
@@ -262,10 +263,14 @@ begin
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings
             || to_jsonb(
-                format(
-                    'the profile has left retentionEnabled off, because retentionSeconds '
-                    'would then delete unconsumed messages after %s s',
-                    v_old -> 'retention_seconds'));
+                'the profile has left retentionEnabled off, because '
+                    || case
+                        when v_new_row.retention_seconds > 0
+                            then format(
+                                'retentionSeconds would then delete unconsumed messages after %s s',
+                                v_new_row.retention_seconds)
+                        else 'retentionBytes would then delete unconsumed messages'
+                    end);
     end if;
     -- A group keeps only the deliveries of its current window, because a longer record would cost
     -- every pop.

@@ -4,7 +4,7 @@
 -- Algorithm:  compares what is in effect, so retentionEnabled, enforce and the host's default for
 --             it count.
 --             A period is weakened either way: a longer one keeps what should go, a shorter one
---             deletes sooner.
+--             deletes sooner. The same holds for retentionBytes.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.configure_weakened_v1(p_old queen.queues, p_new queen.queues)
@@ -23,7 +23,8 @@ as $$
                    (5, 'maxSize',
                     (s.q).max_size * queen.queue_enforces_v1((s.q).enforce, 'maxSize')::int),
                    (6, 'protected', ((s.q).protected is true)::int),
-                   (7, 'retentionKeepLast', coalesce((s.q).retention_keep_last, 0))
+                   (7, 'retentionKeepLast', coalesce((s.q).retention_keep_last, 0)),
+                   (8, 'retentionBytes', queen.queue_byte_limit_v1(s.q))
         ) as e
     )
     select array(

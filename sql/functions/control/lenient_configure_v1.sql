@@ -21,9 +21,10 @@ create or replace function queen.lenient_configure_v1(
 language plpgsql
 as $$
 declare
-    c_added constant text[] := '{sqs,retentionKeepLast,dedupBy}';
+    c_added constant text[] := '{sqs,retentionKeepLast,dedupBy,retentionBytes}';
     c_retention constant text[] :=
-        '{retentionEnabled,retentionSeconds,completedRetentionSeconds,maxWaitTimeSeconds}';
+        '{retentionEnabled,retentionSeconds,completedRetentionSeconds,maxWaitTimeSeconds,'
+        'retentionBytes}';
     v_constraint text;
     v_option text;
     v_rest jsonb;

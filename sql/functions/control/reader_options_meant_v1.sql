@@ -56,6 +56,7 @@ begin
     if not c_sends_from
         or p_defaults ? 'retention_enabled'
         or p_options -> 'retentionKeepLast' <> 'null'
+        or p_options -> 'retentionBytes' <> 'null'
         or exists (
             select
             from unnest(c_retention) as retention (option)
@@ -81,6 +82,7 @@ begin
             'retentionSeconds', v_giver.retention_seconds,
             'completedRetentionSeconds', v_giver.completed_retention_seconds,
             'maxWaitTimeSeconds', v_giver.max_wait_time_seconds,
-            'retentionKeepLast', v_giver.retention_keep_last);
+            'retentionKeepLast', v_giver.retention_keep_last,
+            'retentionBytes', v_giver.retention_bytes);
 end
 $$;

@@ -26,6 +26,7 @@ begin
         where v_newest > p_offset
           and q.max_wait_time_seconds = 0
           and not (q.retention_enabled and q.retention_seconds > 0)
+          and queen.queue_byte_limit_v1(row(q.*)) = 0
           and queen.dlq_group_awaits_v1(p_partition_id, p_group, v_newest)
     );
 end

@@ -1,8 +1,8 @@
 -- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still
 -- has.
 --
--- Its name could never be used again.
--- Tables:     log_catalog (read)
+-- Its name could never be used again. The trigger also has the partition's bytes taken off.
+-- Tables:     log_catalog (read), those of log_recount_add_v1
 create or replace function queen.log_partition_deleted_v1()
 returns trigger
 language plpgsql
@@ -12,6 +12,7 @@ begin
     if exists (select from deleted d, queen.log_catalog_v1(d.id)) then
         raise exception 'partitions are deleted by log_partitions_drop_v1' using errcode = '40001';
     end if;
+    perform queen.log_recount_add_v1(d.queue_id, d.id) from deleted d;
     return null;
 end
 $$;

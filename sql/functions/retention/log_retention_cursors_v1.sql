@@ -2,7 +2,7 @@
 -- about to delete.
 --
 -- Parameters: p_end  the last offset to be deleted
---             p_aged  an age limit deletes them, so each group's loss is counted
+--             p_aged  an age or size limit deletes them, so each group's loss is counted
 -- Algorithm:  a failed message takes its retry count and pause with it. Leased segments are copied
 --             to log_old_txns, so that their messages can still be acked. The cursors are updated
 --             even if no value changes:

@@ -1,4 +1,4 @@
--- log_retention_expired_v1: one bounded step of the rules that look at age alone.
+-- log_retention_expired_v1: one bounded step of the rules that ignore the cursors: age and size.
 --
 -- Parameters: p_max_partitions, p_max_segments (per partition)
 -- Returns:    segments deleted, plus partitions spared or put back (README.md);
@@ -8,8 +8,10 @@
 --             (queue_id, oldest_live_at), read from queue to queue: the cost follows the queues that hold
 --             anything, not the partitions and not the queues that are empty.
 --             upkeep_until_v1 ends the step.
+--             A step deletes either by age or by size, which keeps its locks in order. Chance decides
+--             which is tried first, so neither starves the other.
 -- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert),
---             group_losses (upsert), those of log_spare_v1 and log_spared_return_v1
+--             group_losses (upsert), those of log_spare_v1, log_spared_return_v1 and log_retention_size_v1
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id.
 create or replace function queen.log_retention_expired_v1(p_max_partitions int, p_max_segments int)
 returns bigint
@@ -17,16 +19,24 @@ language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
+    c_size_first constant boolean := random() < 0.5;
     v_total bigint := 0;
     v_row record;
     v_cut record;
-    v_started constant timestamptz := clock_timestamp();
+    v_started timestamptz;
     v_found timestamptz;
     v_until timestamptz;
 begin
     if not queen.age_limits_turn_v1() then
         return 0;
     end if;
+    if c_size_first then
+        v_total := queen.log_retention_size_v1(p_max_partitions, p_max_segments);
+        if v_total > 0 then
+            return v_total;
+        end if;
+    end if;
+    v_started := clock_timestamp();
     v_total := queen.log_spared_return_v1(p_max_partitions); -- also for log_retention_completed_v1
     for v_row in
         with recursive live as (
@@ -75,6 +85,9 @@ begin
             v_total := v_total + 1;
         end if;
     end loop;
+    if v_total = 0 and not c_size_first then
+        return queen.log_retention_size_v1(p_max_partitions, p_max_segments);
+    end if;
     return v_total;
 end
 $$;

@@ -34,8 +34,8 @@ as $$
         ('queen_queue_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the queue, less the time for which the queue holds it back.'),
         ('queen_group_pending_messages', 'gauge', 'Messages that the group has not acknowledged.'),
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group, less the time for which the queue holds it back.'),
-        ('queen_group_expired_messages_total', 'counter', 'Messages that an age limit deleted before the group had finished them.'),
-        ('queen_group_last_expiry_age_seconds', 'gauge', 'Time since an age limit last deleted such a message.'),
+        ('queen_group_expired_messages_total', 'counter', 'Messages that an age or size limit deleted before the group had finished them.'),
+        ('queen_group_last_expiry_age_seconds', 'gauge', 'Time since an age or size limit last deleted such a message.'),
         ('queen_reader_judged_messages_total', 'counter', 'Messages of the source that the reading queue has judged by its current condition.'),
         ('queen_reader_matched_messages_total', 'counter', 'Those of the judged messages that met the condition.'),
         ('queen_reader_last_duplicate_age_seconds', 'gauge', 'Time since the reading queue last dropped a match for its transactionId alone.'),
@@ -43,6 +43,7 @@ as $$
         ('queen_reader_left_out_messages_total', 'counter', 'Matches of the source for which partitionBy named no partition.'),
         ('queen_reader_omitted_series', 'gauge', 'Pairs of a reading queue and a source with counts that exceed the limit of 1,000.'),
         ('queen_queue_no_consumer_seconds', 'gauge', 'Present while messages are ready in a queue that has no consumer: how long the oldest has been.'),
+        ('queen_queue_retained_bytes', 'gauge', 'Compressed bytes of the stored messages, of the 1,000 largest queues. An estimate unless the queue has retentionBytes.'),
         ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
         ('queen_backlog_omitted_series', 'gauge', 'Queues and groups with a backlog that exceed the limit of 1,000 each.'),
@@ -126,11 +127,11 @@ as $$
         cross join (values (0, ',stat="avg"'), (1, ',stat="max"')) as v (place, stat)
         where s.topic = 'queue_lag'
         union all
-        select 'queen_queue_no_consumer_seconds', '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
-        from queen.stats s
+        select v.family, '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
+        from (values ('no_consumer', 'queen_queue_no_consumer_seconds'), ('bytes', 'queen_queue_retained_bytes')) as v (topic, family)
+        join queen.stats s on s.topic = v.topic
         cross join lateral jsonb_each_text(s.value) as e
         join queen.queues q on q.id = e.key::uuid
-        where s.topic = 'no_consumer'
         union all
         select figure.family,
                '{' || queen.prometheus_queue_v1(queue.name) || ','

@@ -152,6 +152,9 @@ begin
     perform queen.group_lag_add_v1(v_backlog -> 'series', c_series);
     insert into queen.stats (topic, value, measured_at)
     values ('backlog', v_backlog, v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
+           ('bytes', (select coalesce(jsonb_object_agg(largest.id, largest.bytes), '{}')
+                      from (select q.id, r.bytes from queen.queues q, queen.queue_retained_v1(q.id) as r
+                            where r.bytes > 0 order by r.bytes desc, q.id limit c_series) as largest), v_now),
            ('no_consumer', (select coalesce(jsonb_object_agg(n.id, queen.seconds_since_v1(n.ready_at)), '{}')
                             from (select q.id, u.ready_at from queen.queues q, queen.queue_unread_v1(q) as u
                                   where u.ready_at <= clock_timestamp() order by u.ready_at, q.id limit 1000) as n), v_now)

@@ -8,8 +8,8 @@
 -- Returns:    the answer of GET /api/v1/resources/queues, as text. A queue shows its pause and
 --             limits if it has any.
 -- Algorithm:  only the queues of the page are counted, unless it is sorted by backlog
--- Tables:     queues, queue_usage, those of queue_load_v1, queue_leases_v1, why_no_worker_v1 and
---             parked_now_v1 (read)
+-- Tables:     queues, queue_usage, those of queue_load_v1, queue_leases_v1, why_no_worker_v1,
+--             queue_retained_v1 and parked_now_v1 (read)
 -- Locks:      none
 create or replace function queen.queues_list_v2(
     p_search text, p_sort text, p_limit int, p_offset int, p_count boolean
@@ -53,7 +53,7 @@ begin
                                     'task', queues.task,
                                     'createdAt', queen.time_text_v1(queues.created_at)::json,
                                     'partitions', coalesce(load.partitions, 0),
-                                    'retainedBytes', coalesce(queue_usage.bytes, 0),
+                                    'retainedBytes', retained.bytes,
                                     'segments', json_build_object(
                                         'segments', coalesce(queue_usage.segments, 0),
                                         'messages', coalesce(load.total, 0)),
@@ -101,6 +101,7 @@ begin
         from unnest(v_page) with ordinality as page (id, place)
         join queen.queues on queues.id = page.id
         left join queen.queue_usage on queue_usage.queue_id = queues.id
+        cross join queen.queue_retained_v1(queues.id) as retained
         left join queen.queue_load_v1(v_page) as load on load.queue_id = queues.id
         left join queen.parked_now_v1() as parked on parked.queue_id = queues.id
         -- 3a. With p_count, read the leases of a queue that has messages in processing.

@@ -103,7 +103,7 @@ as $$
             'so pushes are refused with 429.',
             'Get the group that holds the queue back moving, or raise maxSize.'),
            ('no_consumer',
-            'Messages are overdue or were deleted unread by an age limit, '
+            'Messages are overdue or were deleted unread by an age or size limit, '
             'and no consumer is subscribed to this queue.',
             'Start a consumer. If one is running, check that it and the producer use the same '
             'queue name and tenant. If the queue was created by mistake, '

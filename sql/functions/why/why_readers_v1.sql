@@ -86,14 +86,14 @@ begin
             -- 2. Messages have no copy.
             select 'expired_unread',
                    format(
-                       'An age limit of %s has deleted %s that the reader %s had not read.',
+                       '%s of %s has deleted %s that the reader %s had not read.', limits.subject,
                        v_names[2], queen.why_messages_v1(loss.messages), v_names[1]),
                    format(
-                       'Remove what holds the reader up, or raise the retentionSeconds or '
-                       'maxWaitTimeSeconds of %s.',
-                       v_names[2]),
+                       'Remove what holds the reader up, or raise the %s of %s.',
+                       limits.options, v_names[2]),
                    loss.messages, null
             from queen.group_losses_v1((v_link.link).source_id) as loss
+            cross join queen.why_limit_words_v1((v_link.link).source_id) as limits
             where loss.consumer_group = v_group and queen.loss_is_recent_v1(loss.lost_at)
             union all
             select 'reader_duplicates',

@@ -4,8 +4,8 @@
 -- catalog.
 -- Algorithm:  the updater holds the partition, so no existing row of log_work can be leaving.
 -- Tables:     log_work (insert), log_catalog (update), log_groups (read), those of
---             log_spared_changed_v1
--- Locks:      the log_catalog row; that of log_work_hold_v1
+--             log_spared_changed_v1 and log_recount_add_v1
+-- Locks:      the log_catalog row; those of log_recount_add_v1 and log_work_hold_v1
 create or replace function queen.log_partition_changed_v1()
 returns trigger
 language plpgsql
@@ -20,6 +20,9 @@ begin
         update queen.log_catalog k
         set oldest_live_at = new.oldest_live_at, oldest_txn_at = new.oldest_txn_at
         where k.id = new.id;
+    end if;
+    if old.log_start <> new.log_start then
+        perform queen.log_recount_add_v1(new.queue_id, new.id);
     end if;
     if old.last_offset <> new.last_offset or old.log_start <> new.log_start then
         perform queen.log_work_hold_v1();
