@@ -1254,7 +1254,7 @@ paths:
         | Option | Change |
         |---|---|
         | `encryptionEnabled`, `protected` | Turned off |
-        | `retentionSeconds`, `completedRetentionSeconds`, `maxWaitTimeSeconds` | Turned off or raised, which keeps messages longer; lowered, which deletes them sooner |
+        | `retentionSeconds`, `completedRetentionSeconds`, `maxWaitTimeSeconds`, `retentionBytes` | Turned off or raised, which keeps messages longer; lowered, which deletes them sooner |
         | `maxSize` | Turned off or raised |
         | `retentionKeepLast` | Turned off or lowered |
 
@@ -1278,7 +1278,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionBytes, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:
@@ -1406,7 +1406,7 @@ paths:
       x-access: read
       parameters:
         - $ref: '#/components/parameters/search'
-        - $ref: '#/components/parameters/sort'
+        - {name: sort, in: query, description: 'Order of the rows. With bytes, the highest retainedBytes comes first.', schema: {type: string, enum: [name, pending, bytes]}}
         - $ref: '#/components/parameters/count'
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/offset'
@@ -1430,7 +1430,7 @@ paths:
                         task: {type: string}
                         createdAt: {type: string, format: date-time}
                         partitions: {type: integer}
-                        retainedBytes: {type: integer}
+                        retainedBytes: {$ref: '#/components/schemas/RetainedBytes'}
                         segments: {$ref: '#/components/schemas/SegmentCounts'}
                         messages: {$ref: '#/components/schemas/Backlog'}
                         oldestSeconds: {type: [number, 'null']}
@@ -1484,7 +1484,7 @@ paths:
                         newestMessage: {type: [string, 'null'], format: date-time}
                   held: {$ref: '#/components/schemas/HeldCount'}
                   totals: {$ref: '#/components/schemas/MessageCounts'}
-                  retainedBytes: {type: integer}
+                  retainedBytes: {$ref: '#/components/schemas/RetainedBytes'}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
                   route: {$ref: '#/components/schemas/QueueRoute'}
                   routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
@@ -6456,6 +6456,7 @@ components:
       description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
+    RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a replay into a queue with retentionKeepLast gets a warning.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
@@ -6778,6 +6779,7 @@ components:
         retentionSeconds: {type: integer, format: int32}
         completedRetentionSeconds: {type: integer, format: int32}
         maxWaitTimeSeconds: {type: integer, format: int32}
+        retentionBytes: {type: integer, minimum: 0, maximum: 9007199254740991} # configure ignores an invalid value with a warning
         retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647} # configure ignores an invalid value with a warning, unless the call also changes retention.
         dedupWindowSeconds: {type: integer, format: int32}
         delayedProcessing: {type: integer, format: int32}

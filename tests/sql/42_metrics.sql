@@ -155,8 +155,8 @@ select is(pg_temp.scrape('%queen_cluster_ack_total%'), '# HELP queen_cluster_ack
 select is(queen.queue_metrics_rollup_v1(0) is null, false, 'a look');
 select is(pg_temp.scrape('queen_dlq%'), 'queen_dlq_depth{scope="cluster"} 3; queen_dlq_depth_by_queue{queue="q"} 3', 'dead letters');
 select matches(pg_temp.scrape('queen_queue%'), '^queen_queue_oldest_pending_age_seconds\{queue="q"\} \d+; queen_queue_pending_messages\{queue="q"\} 1; '
-               'queen_queue_pop_lag_milliseconds\{queue="q",stat="avg"\} \d+; queen_queue_pop_lag_milliseconds\{queue="q",stat="max"\} \d+$',
-               'nobody works: what waits is told');
+               'queen_queue_pop_lag_milliseconds\{queue="q",stat="avg"\} \d+; queen_queue_pop_lag_milliseconds\{queue="q",stat="max"\} \d+; '
+               'queen_queue_retained_bytes\{queue="q"\} \d+$', 'nobody works: what waits is told');
 delete from queen.stats where topic in ('queue_lag', 'backlog');
 insert into queen.queues (name) values (E'a"b\\c\nd');
 insert into queen.queue_metrics_minute

@@ -52,7 +52,8 @@ static const char *columns_names(struct arena *arena, struct json_iter names)
 
 static bool column_is_optional(const struct column *column)
 {
-    return column->kind == COLUMN_MARKS || column->kind == COLUMN_NAMES;
+    return column->kind == COLUMN_MARKS || column->kind == COLUMN_NAMES ||
+           column->kind == COLUMN_SIZE;
 }
 
 /* Replaces `out` by the cell and returns its width. A NULL row gives the title. */
@@ -90,8 +91,13 @@ static void columns_measure(const struct column *columns, const struct json_valu
     struct buf cell = {0};
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int width = columns_cell(&columns[i], row, &cell);
-        if (column_is_optional(&columns[i]) && row == NULL)
-            continue;
+        if (column_is_optional(&columns[i])) {
+            if (row == NULL || width == 0 ||
+                (columns[i].kind == COLUMN_SIZE && answer_int(*row, columns[i].path) == 0))
+                continue;
+            int title_width = columns_cell(&columns[i], NULL, &cell);
+            width = title_width > width ? title_width : width;
+        }
         if (width > widths[i])
             widths[i] = width;
     }
@@ -105,13 +111,14 @@ static void columns_print_row(const struct column *columns, const struct json_va
     int spaces = 0; /* due before the next cell, so that no line ends in spaces */
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int padding = widths[i] - columns_cell(&columns[i], row, &cell);
-        if (column_is_optional(&columns[i]) && (widths[i] == 0 || cell.n == 0))
-            break;
+        if (column_is_optional(&columns[i]) && widths[i] == 0)
+            continue;
         if (cell.n == 0) {
             spaces += widths[i] + GAP;
             continue;
         }
-        bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SECONDS;
+        bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SIZE ||
+                     columns[i].kind == COLUMN_SECONDS;
         buf_printf(&line, "%*s", spaces + (right ? padding : 0), "");
         buf_put_slice(&line, buf_slice(&cell));
         spaces = GAP + (right ? 0 : padding);

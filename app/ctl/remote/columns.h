@@ -11,9 +11,10 @@ enum column_kind {
     COLUMN_JSON,  /* shortened if long */
     COLUMN_DATA,  /* the payload of the message at this path, shortened if long */
     COLUMN_FIRST, /* the first element of an array */
-    COLUMN_MARKS, /* words such as "paused"; left out if no row has one, so it must come last */
+    COLUMN_MARKS, /* words such as "paused"; left out if no row has one */
     COLUMN_NAMES, /* an array, shortened if long; left out like COLUMN_MARKS */
     COLUMN_NUMBER,
+    COLUMN_SIZE, /* a number that is measured later; left out if it is 0 in every row */
     COLUMN_SECONDS,
 };
 

@@ -28,6 +28,7 @@ static const struct column queue_columns[] = {
     {"DEAD", "messages.deadLetter", COLUMN_NUMBER},
     {"OLDEST", "oldestSeconds", COLUMN_SECONDS},
     {"STATE", "", COLUMN_MARKS},
+    {"BYTES", "retainedBytes", COLUMN_SIZE},
     {0},
 };
 

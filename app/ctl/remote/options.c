@@ -167,8 +167,9 @@ static bool options_check_value(int id, const char *value)
         return terminal_error("--%s is empty", known[id].name);
     if (id != OPT_CACERT && id != OPT_SECRET_FILE && !utf8_valid(slice_of(value)))
         return terminal_error("--%s is not valid UTF-8", known[id].name);
-    if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0)
-        return terminal_error("--sort must be name or pending");
+    if (id == OPT_SORT && strcmp(value, "name") != 0 && strcmp(value, "pending") != 0 &&
+        strcmp(value, "bytes") != 0)
+        return terminal_error("--sort must be name or pending, or bytes for queues");
     if (id == OPT_BY && strcmp(value, "cause") != 0 && strcmp(value, "reason") != 0)
         return terminal_error("--by must be cause or reason");
     if (id == OPT_STATE && !options_is_state(value))

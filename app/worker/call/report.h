@@ -37,8 +37,8 @@ MUST_CHECK bool report_page(struct report *report, int64_t dflt, int64_t most, s
 void report_flag(struct report *report, const char *name, bool dflt, size_t at);
 
 /* Reads search and sort into call.text[first] and [first + 1], and limit, offset and count into
- * call.number. False: refused and answered. */
-MUST_CHECK bool report_search(struct report *report, size_t first);
+ * call.number. `has_bytes` admits sort=bytes. False: refused and answered. */
+MUST_CHECK bool report_search(struct report *report, size_t first, bool has_bytes);
 
 /* A name that may be absent, then it is '', but not empty: a call about one partition or group must
  * not become one about all. False: refused and answered. */

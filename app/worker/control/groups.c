@@ -71,7 +71,7 @@ void groups_handle_list(const struct route_call *c)
 {
     static const char *const filters[] = {"queue", "consumerGroup"};
     struct report *report = report_new(c->w, c->r, &list_statement);
-    if (report_query(report, filters, 2, 0) && report_search(report, 2))
+    if (report_query(report, filters, 2, 0) && report_search(report, 2, false))
         report_start(report);
 }
 

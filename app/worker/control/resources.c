@@ -53,7 +53,7 @@ static void resources_page(struct report *report)
 void resources_handle_queues(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &queues_statement);
-    if (report_search(report, 0))
+    if (report_search(report, 0, true))
         report_start(report);
 }
 
@@ -121,7 +121,7 @@ void resources_handle_partitions(const struct route_call *c)
 {
     static const char *const names[] = {"queue"};
     struct report *report = report_new(c->w, c->r, &partitions_statement);
-    if (report_query(report, names, 1, 0) && report_search(report, 1))
+    if (report_query(report, names, 1, 0) && report_search(report, 1, false))
         report_start(report);
 }
 

@@ -40,7 +40,7 @@ function tiles(queue, { totals, retainedBytes, options }, activity, running, flo
         'Leases (oldest)': running ? link(leasesText(running.total, running.leases[0]?.ageSeconds), 'queue', leases) : '0',
         'Dead letters': deadLetterLink(totals.deadLetter, { queue }),
         'Stored': countLink(totals.total, 'messages', { queue }),
-        'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // measured once a minute
+        'Size': retainedBytes > 0 ? bytes(retainedBytes) : NONE, // 0 until it is measured
     }, 'tiles');
 }
 

@@ -3,7 +3,7 @@ import { createQueue } from '../actions/options.js';
 import { pushMessage } from '../actions/queue.js';
 import { get } from '../core/api.js';
 import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
-import { duration, leasesText, limitTexts, number } from '../core/format.js';
+import { bytes, duration, leasesText, limitTexts, NONE, number } from '../core/format.js';
 import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -43,6 +43,7 @@ export function queueTable(queues) {
         ['Dead letters', (row) => deadLetterLink(row.messages.deadLetter, { queue: row.name }), 'figure'],
         ['Stored', (row) => countLink(row.messages.total, 'messages', { queue: row.name }), 'figure'],
         ['Partitions', (row) => number(row.partitions), 'figure'],
+        ['Size', (row) => (row.retainedBytes > 0 ? bytes(row.retainedBytes) : NONE), 'figure'],
     ]);
 }
 
@@ -53,7 +54,7 @@ export function queuesPage(query) {
         heading('Queues', 'A message is pending until the slowest group has acknowledged it. Out counts it once for each group.',
             mayWrite() && action('Create a queue', createQueue), pushButton()),
         listing({
-            filters: searchAndSort(query),
+            filters: searchAndSort(query, { bytes: 'Largest' }),
             async load(filters, page) {
                 const list = await get('resources/queues', { ...filters, ...page, count: true });
                 return { rows: withFlow(list), total: list.total };

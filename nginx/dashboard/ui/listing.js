@@ -80,9 +80,9 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
     return element;
 }
 
-/** The filters of the lists of queues, partitions and groups. @param {Record<string, string>} query */
-export function searchAndSort({ search = '', sort }) {
-    return [field('Search', 'search', { type: 'search', value: search }), choice('Sort by', 'sort', { pending: 'Most pending', name: 'Name' }, sort)];
+/** The filters of the lists of queues, partitions and groups. @param {Record<string, string>} query @param {Record<string, string>} [moreSorts] */
+export function searchAndSort({ search = '', sort }, moreSorts = {}) {
+    return [field('Search', 'search', { type: 'search', value: search }), choice('Sort by', 'sort', { pending: 'Most pending', name: 'Name', ...moreSorts }, sort)];
 }
 
 /** A filter for a whole name. @param {string} label @param {string} name @param {Record<string, string>} query */

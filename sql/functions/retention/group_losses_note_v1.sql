@@ -1,5 +1,5 @@
 -- group_losses_note_v1: counts what each group has not finished among the messages of a partition
--- that an age or size limit is about to delete.
+-- that an age limit is about to delete.
 --
 -- Parameters: p_end  the last offset to be deleted. The segments must still exist.
 -- Algorithm:  a group loses what leaves its pending messages, leased ones included. Their ack may

@@ -63,9 +63,8 @@ begin
             fetch first (p_max_partitions) rows with ties
         ) as page;
         v_ids := v_ids || v_written.ids;
-        -- The next pass reads what is written after this one began.
         v_count.next_write_at := case
-            when v_written.size >= p_max_partitions and v_written.last_at < v_count.pass_at
+            when v_written.size >= p_max_partitions
                 then greatest(v_written.last_at + interval '1 microsecond', 'epoch')
         end;
     end if;

@@ -1,7 +1,8 @@
 -- queues_list_v2: the queues with their message counts.
 --
 -- Parameters: p_search  see listing_finds_v1
---             p_sort    'pending' = largest backlog first; otherwise by name
+--             p_sort    'pending' = largest backlog first, 'bytes' = largest size first; otherwise
+--                 by name
 --             p_limit, p_offset
 --             p_count   adds the total and the time, and each queue's dead letters, oldest pending
 --                 message and activity
@@ -33,7 +34,12 @@ declare
         from unnest(v_found) with ordinality as matching (id, place)
         left join queen.queue_load_v1(case when p_sort = 'pending' then v_found end) as load
             on load.queue_id = matching.id
-        order by coalesce(load.pending, 0) desc, matching.place
+        order by coalesce(load.pending, 0) desc,
+                 case
+                     when p_sort = 'bytes'
+                         then (select bytes from queen.queue_retained_v1(matching.id))
+                 end desc,
+                 matching.place
         limit p_limit
         offset p_offset
     );

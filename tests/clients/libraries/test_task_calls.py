@@ -156,7 +156,7 @@ class Definitions(TaskCase):
     def test_the_broker_takes_each_option(self):
         task = self.task(retry_backoff=2, retry_delay_max=5000, max_deliveries=5, max_concurrency=6, max_size=7, dedup_window_seconds=8,
                          retention_enabled=True, retention_seconds=900, completed_retention_seconds=100, max_wait_time_seconds=1100,
-                         retention_keep_last=3, job_history=False, encryption_enabled=False)
+                         retention_bytes=2**40, retention_keep_last=3, job_history=False, encryption_enabled=False)
         task.add(1)
         stored = {name.lower(): value for name, value in options_of(task).items()}
         self.assertEqual({name: stored.get(name.replace("_", ""), False) for name in task.options}, task.options)

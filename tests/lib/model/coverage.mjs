@@ -105,8 +105,18 @@ const SUBSCRIPTION_CASES = {
     'group deleted': ['with its labels'],
 };
 
+const SIZE_CASES = {
+    retentionBytes: [
+        'nothing to delete', 'several partitions', 'partition emptied', 'leased message', 'replayed copy', 'ahead of a reader',
+        'spared message', 'spared beyond the limit', 'counted since an earlier step',
+    ],
+    'append after retentionBytes': ['stored', 'refused', 'stored in an emptied partition'],
+    retention: ['expired unread'],
+};
+
 const named = (cases) => Object.entries(cases).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
 export const REQUIRED_CASES = named(CASES);
 export const REQUIRED_JOB_CASES = [...named(JOB_CASES), ...REQUIRED_PAIRS];
 export const REQUIRED_LIST_CASES = named(LIST_CASES);
+export const REQUIRED_SIZE_CASES = named(SIZE_CASES);
 export const REQUIRED_SUBSCRIPTION_CASES = named(SUBSCRIPTION_CASES);

@@ -40,8 +40,8 @@ export class DeadLetters {
 
     /* Whether the dead letter's group has yet to reach a copy that retention cannot delete first. */
     #awaitsCopy(letter) {
-        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds } = this.queue.options;
-        if (maxWaitTimeSeconds > 0 || (retentionEnabled && retentionSeconds > 0)) return false;
+        const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds, retentionBytes } = this.queue.options;
+        if (maxWaitTimeSeconds > 0 || (retentionEnabled && (retentionSeconds > 0 || retentionBytes > 0))) return false;
         const { cursor, message } = letter;
         return cursor.log.messages.slice(Math.max(cursor.head, message.offset + 1)).some(({ original }) => original === originalOf(letter));
     }

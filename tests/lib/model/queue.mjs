@@ -104,11 +104,17 @@ export class QueueModel {
         return Math.max(log.end - head, 0);
     }
 
-    /* Whatever stops being pending as time passes has expired unread. */
     pass(seconds) {
+        this.expire(() => {
+            this.now += seconds;
+            this.applyRetention();
+        });
+    }
+
+    /* Whatever stops being pending through the change has expired unread. */
+    expire(change) {
         const before = this.cursors.map((cursor) => this.pendingOf(cursor));
-        this.now += seconds;
-        this.applyRetention();
+        change();
         this.cursors.forEach((cursor, i) => {
             const lost = before[i] - this.pendingOf(cursor);
             if (lost === 0 || cursor.flow.isRemoved) return;

@@ -52,11 +52,11 @@ class Walk {
     host = 0; // of the current step
     failure = null;
 
-    constructor(hosts, seed) {
-        Object.assign(this, { hosts, seed, random: random(seed) });
+    constructor(hosts, seed, variant) {
+        Object.assign(this, { hosts, seed, variant, random: random(seed) });
         this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => (
             new Tenant(this, name, headers, new QueueModel(PARTITIONS, GROUPS, someOptions(this.random, 2 * seed + i)))));
-        this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS)]));
+        this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(variant.weights ?? (this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS))]));
     }
 
     async start() {
@@ -73,7 +73,7 @@ class Walk {
             this.steps++;
             if (this.random.chance(0.3)) this.host = this.random.below(this.hosts.length);
             const t = this.random.pick(this.tenants);
-            await takeStep(t, this.random.pick(this.stepNames.get(t)));
+            await takeStep(t, this.random.pick(this.stepNames.get(t)), { ...STEPS, ...this.variant.steps });
         }
     }
 
@@ -112,9 +112,10 @@ export const together = (walks, action) => Promise.all(walks.filter(({ failure }
     walk.failure = `seed ${walk.seed}, step ${walk.steps}: ${error.code === 'ERR_ASSERTION' ? error.message : error.stack}`;
 })));
 
-/* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred. */
-export async function runWalks(hosts, seeds, steps) {
-    const walks = seeds.map((seed) => new Walk(hosts, seed));
+/* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred.
+ * variant: {weights, steps, afterClockStep} of walks that have steps of their own. */
+export async function runWalks(hosts, seeds, steps, variant = {}) {
+    const walks = seeds.map((seed) => new Walk(hosts, seed, variant));
     await together(walks, (walk) => walk.start());
     for (let round = 0, done = 0; done < steps; round++) {
         const length = Math.min(STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps - done);
@@ -123,6 +124,7 @@ export async function runWalks(hosts, seeds, steps) {
         if (round < ROUNDS_WITH_CLOCK_STEP) {
             await together(walks, (walk) => walk.continueTo(middle));
             await setClockBack(hosts[0].instance);
+            await variant.afterClockStep?.(hosts[0].instance);
             if (round % ROUNDS_BETWEEN_KILLS === ROUNDS_BETWEEN_KILLS - 1) await Promise.all(hosts.map(killAndReplace));
         }
         await together(walks, (walk) => walk.endRound(done));

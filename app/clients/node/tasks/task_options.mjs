@@ -20,6 +20,7 @@ const QUEUE_OPTIONS = [
     'retentionSeconds',
     'completedRetentionSeconds',
     'maxWaitTimeSeconds',
+    'retentionBytes',
     'retentionKeepLast',
     'jobHistory',
     'encryptionEnabled',
@@ -82,7 +83,8 @@ const WORKER_OPTIONS = {
  * @property {number} [retentionSeconds] The age at which a job is deleted, even if it has not run.
  * @property {number} [completedRetentionSeconds] How long completed jobs are kept.
  * @property {number} [maxWaitTimeSeconds] Deletes older jobs, even without `retentionEnabled`.
- * @property {number} [retentionKeepLast] How many of the newest jobs are never deleted by age.
+ * @property {number} [retentionBytes] Deletes the oldest jobs, run or not, beyond this size.
+ * @property {number} [retentionKeepLast] How many of the newest jobs retention never deletes.
  * @property {boolean} [jobHistory] Whether a job keeps each of its attempts; true by default.
  * @property {boolean} [encryptionEnabled] Stores payloads encrypted. The task then refuses `tx`.
  */

@@ -43,6 +43,7 @@ class QueueOptions(TypedDict, total=False):
     retention_seconds: int
     completed_retention_seconds: int
     max_wait_time_seconds: int
+    retention_bytes: int
     retention_keep_last: int
     job_history: bool
     encryption_enabled: bool

@@ -1,5 +1,6 @@
 // What the release after 1.1.0 was the first to store.
 import assert from 'node:assert/strict';
+import { until } from '../../../lib/queen.mjs';
 import { copies, placeOf } from '../../../lib/readers.mjs';
 import { get, post, queen, WAIT } from './client.mjs';
 
@@ -37,6 +38,18 @@ export const FORMAT_12 = {
             const { entries } = await post('/api/v1/fetch', { entries: ['Default', 'emptied'].map((partition) => ({ queue: 'cut.log', partition, offset: 1 })) });
             assert.deepEqual(entries.map(({ logStartOffset, records }) => [logStartOffset, records.map(({ transactionId }) => transactionId)]), [[1, ['b', 'c']], [1, []]]);
             for (const message of batch) assert.equal((await post('/api/v1/ack', ackOf(message)))[0].success, true);
+        };
+    },
+
+    async 'retentionBytes and its count'() {
+        const size = async () => (await get('/api/v1/resources/queues/sized')).retainedBytes;
+        await queen.configure('sized', { retentionEnabled: true, retentionBytes: 2 ** 40 });
+        for (const id of ['a', 'b']) await queen.push('sized', [id]);
+        return async () => {
+            assert.equal((await queen.configure('sized')).options.retentionBytes, 2 ** 40);
+            await until(async () => await size() > 0, 'the queue has a size');
+            await queen.configure('sized', { retentionBytes: 1 });
+            await until(async () => await size() === 0, 'the limit has deleted both messages');
         };
     },
 
