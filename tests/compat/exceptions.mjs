@@ -262,12 +262,20 @@ const ADDITIONS = [
             'A poll by namespace did not use the ready board, so a message cost a second search.'],
     ].map(([test, error, corrects]) => ({ releases: SIXTH, file: 'pop/everyday', test, error, corrects })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'rateLimit', 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... retentionEnabled: { type: 'boolean' - }, "
-            + "- retentionKeepLast: { - maximum: 2147483647, - minimum: 0, - type: 'integer' }, ... type: 'integer' } }"],
+        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', - 'retentionBytes', 'retentionEnabled', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... ], type: 'object' - }, "
+            + "- retentionBytes: { - maximum: 9007199254740991, - minimum: 0, - type: 'integer' }, ... type: 'integer' } }"],
+    ].map(([test, error]) => ({
+        releases: ['ab1ad7e3'], file: 'docs/queue_options', test, error,
+        corrects: "There was no option retentionBytes. The test compares the list with its release's manual.",
+    })),
+    ...[
+        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', - 'retentionBytes', 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... […] - retentionBytes: { […] retentionEnabled: { type: 'boolean' […]"
+            + "- retentionKeepLast: { - maximum: 2147483647, - minimum: 0, - type: 'integer' […] type: 'integer' } }"],
     ].map(([test, error]) => ({
         releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'docs/queue_options', test, error,
-        corrects: "There was no option retentionKeepLast. The test compares the list with its release's manual.",
+        corrects: "There were no options retentionBytes and retentionKeepLast. The test compares the list with its release's manual.",
     })),
     ...[
         ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', […] - 'postponeByPush', […] - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],

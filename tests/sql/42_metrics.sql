@@ -157,7 +157,7 @@ select is(pg_temp.scrape('queen_dlq%'), 'queen_dlq_depth{scope="cluster"} 3; que
 select matches(pg_temp.scrape('queen_queue%'), '^queen_queue_oldest_pending_age_seconds\{queue="q"\} \d+; queen_queue_pending_messages\{queue="q"\} 1; '
                'queen_queue_pop_lag_milliseconds\{queue="q",stat="avg"\} \d+; queen_queue_pop_lag_milliseconds\{queue="q",stat="max"\} \d+; '
                'queen_queue_retained_bytes\{queue="q"\} \d+$', 'nobody works: what waits is told');
-delete from queen.stats where topic in ('queue_lag', 'backlog');
+delete from queen.stats where topic in ('queue_lag', 'backlog', 'bytes');
 insert into queen.queues (name) values (E'a"b\\c\nd');
 insert into queen.queue_metrics_minute
 select date_trunc('minute', now()) - i * interval '1 min', q.id, 30 * i, 60 * i, 30, 0, 1, nullif(i, 2), nullif(i, 2) * 5 from queen.queues q, unnest(array[2, 3]) i where q.name like 'a"%';
