@@ -229,7 +229,9 @@ tags:
 
       `maxSize` limits the queue's `pending` count, which includes leased messages. A refusal has `Retry-After: 1`.
       PostgreSQL checks the size in the transaction that stores the messages, so the limit holds for any number of producers, workers and hosts.
-      An ack frees space at once, or within about a second if very many jobs are open.
+      An ack frees space at once, unless the queue has a backlog in 250 or more partitions, or 1,000 or more open jobs.
+      Such a queue may refuse for another 0.1 s per 1,000 of those partitions, and 5 ms per 1,000 open jobs.
+      If it has been full with nothing consumed, that time grows up to tenfold, but not beyond 5 s.
       A request that lacks room only because of earlier ones waits for them, because they may be duplicates.
 
       | Writer | When the queue is full |
@@ -238,7 +240,7 @@ tags:
       | Transaction that also acks a message of that queue | Accepted, so that a consumer which pushes to its own queue can still drain it. |
       | Timers, replayed dead letters, stream sinks, `queen.push`, the spool's drain | Never refused, because nobody could send them again. They count towards the size. |
 
-      Writes to one limited queue take turns, and concurrent requests share a commit. The check reads the queue's partitions that have work, but no idle ones.
+      Writes to one limited queue take turns, and concurrent requests share a commit. Below the limit, the cost of the check does not depend on the backlog.
 
       Once a queue has been full or locked for a second, each worker keeps about 16 MiB of pushes and as much of transactions waiting for it.
       A request counts as its body plus 16 KiB. A full queue also keeps at most 32 of each.

@@ -87,6 +87,7 @@ create trigger queue_changed after insert or update on queues for each row execu
 create constraint trigger queue_created_with_labels after insert on queues deferrable initially deferred for each row when (new.namespace <> '' or new.task <> '') execute function queue_labelled_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
 create constraint trigger queue_relabelled after update on queues deferrable initially deferred for each row when (new.namespace <> old.namespace or new.task <> old.task) execute function queue_labelled_v1();
+create trigger queue_size_limited after update on queues for each row when (new.max_size > 0 and (old.max_size <= 0 or old.enforce is distinct from new.enforce)) execute function queue_size_limited_v1();
 create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
 create trigger sqs_queue_deleted after delete on queues for each row execute function sqs_queue_deleted_v1();
 
@@ -430,14 +431,26 @@ create table queen.group_usage (
 
 -- == Jobs ==
 
--- The last count of a queue with maxSize (queue_size_v1). The key ends with the time, so a look-up skips the deleted counts.
+-- The last count of a queue with maxSize (functions/push/README.md). The key ends with the time, so a look-up skips the deleted counts.
 create table queen.queue_sizes (
     queue_id uuid not null,
     pending bigint not null,
-    pushed bigint not null,
-    counted_at timestamptz not null,
-    shared_until timestamptz not null,
+    pushed bigint not null,             -- the sum of the additions since the count that were deleted
+    counted_at timestamptz not null,    -- when this row was written
+    shared_until timestamptz not null,  -- until then it may refuse a push without a new count
+    expires_at timestamptz,
+    full_since timestamptz,             -- since when every count has refused, and found nothing consumed
+    unseen xid8[],                      -- transactions whose additions it lacks
+    unseen_from xid8,                   -- it also lacks those of this one and all later ones; NULL = the count is void
     primary key (queue_id, counted_at)
+);
+
+-- What one transaction has added to a queue with maxSize, until the queue's row of queue_sizes includes it.
+create table queen.queue_additions (
+    queue_id uuid not null,
+    writer xid8 not null default pg_current_xact_id(),
+    messages bigint,  -- at most; NULL = unknown, so the queue must be counted
+    primary key (queue_id, writer)
 );
 
 -- A job, retry or replay that a group has open or has cancelled (functions/jobs/README.md).

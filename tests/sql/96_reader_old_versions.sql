@@ -27,7 +27,7 @@ create temp table calls (what text, sql text);
 insert into calls values
     ('a batch', $$select pg_temp.push('source', 'p', '{x}'), pg_temp.judge()$$),
     ('the look for work', 'select count(*) from queen.readers_due_v1()'),
-    ('the size of the source', $$select queen.queue_listed_size_v1(id) from queen.queues where name = 'source'$$),
+    ('the size of the source', $$select queen.queue_listed_size_v2(id) from queen.queues where name = 'source'$$),
     ('the page', $$select queen.queue_route_json_v1(queues) from queen.queues where name = 'reader'$$),
     ('a scrape', 'select count(*) from queen.metrics_readers_v1(1000)');
 

@@ -178,7 +178,8 @@ begin
     from moved, queen.group_move_v1(moved.partition, moved.before, moved.after) as move;
 
     -- 6. List the cursors that moved back, and record the seek for flows and in the group's row.
-    perform queen.log_work_add_v1(v_queue, v_group.id, v_back);
+    perform queen.log_work_add_v1(v_queue, v_group.id, v_back, p_adds_pending => false);
+    perform queen.queue_size_forget_v1(v_queue); -- any seek may place a cursor that now counts
     perform queen.flow_skips_note_v1(v_group.id, p_group, sought.id)
     from unnest(v_ids) as sought (id)
     where exists (select from queen.flow_jobs);

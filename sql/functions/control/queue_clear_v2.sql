@@ -17,7 +17,7 @@
 --             partition may be empty.
 --             Held jobs go first, because the end of the open ones would release them.
 -- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of
---             log_clear_v1 and log_cleanup_begin_v2
+--             log_clear_v1, log_cleanup_begin_v2 and queue_size_forget_v1
 -- Locks, in order: those of flow_jobs_clear_v1;
 --             the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
 --             log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1; or only the
@@ -63,6 +63,7 @@ begin
     from queen.queues
     where queues.name = p_queue
     for key share;
+    perform queen.queue_size_forget_v1(v_queue); -- so a full queue accepts pushes at once
     if p_partition = ''
         and p_from = ''
         and exists (

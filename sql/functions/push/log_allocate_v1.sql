@@ -10,6 +10,7 @@
 --             p_tell           others write to these partitions too: so many hashes behind a vouch are checked here
 --                              (push_gaps_v2), and returned as `told`
 --             p_limited        with p_known_*: maxSize is checked here. After a lost answer, the caller uses log_push_outcome_v1.
+--             p_unlimited      without p_known_*: the caller has seen that no queue has maxSize, which saves looking
 -- Returns:    per stored element its ordinal (1-based), base offset and created_at. With p_known_*, an
 --             element whose partition or queue is gone, or where something inside the dedup window is not
 --             vouched for, is not stored. Nor is one whose queue has maxSize in effect, unless p_limited finds room, or one that
@@ -20,7 +21,7 @@
 --             last_write_at is indexed, so it moves at most once a second.
 --             The update lists a dormant partition (log_partition_changed_v1).
 -- Tables:     log_partitions (update), log_segments, log_txns (insert), queues (read, with p_known_*),
---             those of push_room_take_v1, push_earlier_try_v1, clock_step_record_v1 and log_repeats_timer_v1
+--             those of push_room_take_v1, push_additions_note_v1, push_earlier_try_v1, clock_step_record_v1 and log_repeats_timer_v1
 -- Locks, in order: with p_limited, those of push_room_take_v1;
 --             log_partitions FOR NO KEY UPDATE in the order of p_partition_ids: a caller with p_known_* passes
 --             them ascending, and any other holds them already. (The plan is a nested loop over the elements.)
@@ -30,7 +31,7 @@ create or replace function queen.log_allocate_v1(p_partition_ids uuid[], p_count
                                                  p_known_upto bigint[] default null,
                                                  p_known_at timestamptz[] default null,
                                                  p_unknown_at timestamptz[] default null, p_tell int default 0,
-                                                 p_limited boolean default false)
+                                                 p_limited boolean default false, p_unlimited boolean default false)
 returns table (ordinal int, base_offset bigint, created_at timestamptz, told bytea)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -50,6 +51,8 @@ begin
         p_partition_ids := queen.push_room_take_v1(p_partition_ids, p_counts, p_request_id);
         v_now := clock_timestamp();
         v_epoch := queen.log_epoch_v1();
+    elsif p_known_upto is null and not p_unlimited then
+        perform queen.push_additions_note_v1(p_partition_ids, p_counts);
     end if;
     if v_bare then -- on its own, because each transaction sets up the whole of a condition
         v_late := queen.request_is_late_v1(p_request_id);

@@ -48,7 +48,7 @@ declare
     c_queued constant int := 1;
     c_conflict constant int := 4;
     v_recorded boolean; -- whether an earlier try stored them; NULL = none has committed
-    v_stored boolean := false;
+    v_stored boolean;
     v_row queen.push_result;
 begin
     perform pg_advisory_xact_lock(hashtextextended('queen.request/' || p_request_id, 42));
@@ -58,11 +58,11 @@ begin
         from queen.request_outcomes o
         where o.request_id = p_request_id;
     end if;
+    v_stored := coalesce( -- outside the block, so that a new count outlasts a refusal
+        v_recorded,
+        queen.queue_room_take_v1(
+            p_limit_queues, p_limit_counts, p_limit_requests, '{}', p_limit_acked_by));
     begin
-        v_stored := coalesce(
-            v_recorded,
-            queen.queue_room_take_v1(
-                p_limit_queues, p_limit_counts, p_limit_requests, '{}', p_limit_acked_by));
         if v_stored then
             for v_row in
                 select *

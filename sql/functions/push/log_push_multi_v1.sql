@@ -67,7 +67,7 @@ declare
     v_row record;
 begin
     perform queen.push_segments_check_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs);
-    select * into v_all, v_windows, v_limited from queen.push_partitions_v1(p_queues, p_partitions, p_counts, p_unlimited);
+    select * into v_all, v_windows, v_limited from queen.push_partitions_v1(p_queues, p_partitions, p_counts, true);
     select * into v_complete, v_quiet from queen.push_lock_v2(v_all, v_windows, p_counts, c_vouch);
     v_ids := v_all;
     v_accepted := v_complete;
@@ -84,6 +84,7 @@ begin
     end if;
 
     for i in 1 .. coalesce(cardinality(v_limited), 0) loop
+        exit when p_unlimited is not true;
         continue when v_ids[v_limited[i]] is null;
         v_ids[v_limited[i]] := null;
         return query select v_limited[i], 3, v_all[v_limited[i]], null::bigint, null::timestamptz, null::int[],
@@ -164,6 +165,6 @@ begin
     return query
     select a.ordinal, 1, v_all[a.ordinal], a.base_offset, a.created_at, null::int[], null::bigint[],
            v_accepted[a.ordinal], v_told[a.ordinal], v_unknown[a.ordinal], v_behind[a.ordinal]
-    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, p_request_id) as a;
+    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, p_request_id, p_unlimited => v_limited is null) as a;
 end
 $$;

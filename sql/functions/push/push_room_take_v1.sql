@@ -6,7 +6,9 @@
 --                 together.
 --             All are NULL once log_push_outcome_v1 has reported on this request id.
 -- Algorithm:  as queue_room_take_v1. From here on, the transaction waits at most 0.1 s for a lock.
--- Tables:     log_catalog, queues, request_outcomes (read), those of queue_size_v1
+--             What fits is recorded as an addition, even if the caller then leaves a segment out.
+-- Tables:     log_catalog, queues, request_outcomes (read), those of queue_size_v1 and
+--             queue_size_add_v1
 -- Locks, in order: advisory (request id), those of queue_limits_lock_v1. The caller must hold no
 --             queue, group or partition.
 create or replace function queen.push_room_take_v1(
@@ -44,9 +46,13 @@ begin
         foreach i in array v_segments loop
             v_enough := v_enough - p_counts[i];
         end loop;
-        continue when not v_queue.reported
-            and (not queen.queue_is_limited_v1(v_queue.max_size, v_queue.enforce)
-                 or queen.queue_size_v1(v_queue.id, v_enough, v_locked) <= v_enough);
+        if not v_queue.reported then
+            continue when not queen.queue_is_limited_v1(v_queue.max_size, v_queue.enforce);
+            if queen.queue_size_v1(v_queue.id, v_enough, v_locked) <= v_enough then
+                v_void := queen.queue_size_add_v1(v_queue.id, v_queue.max_size - v_enough);
+                continue;
+            end if;
+        end if;
         foreach i in array v_segments loop
             p_partition_ids[i] := null;
         end loop;

@@ -1,19 +1,12 @@
--- queue_size_v1: a queue's pending messages, as exactly as maxSize needs them.
+-- queue_size_v1: a queue's pending messages, as exactly as maxSize needs them, and never too few.
 --
 -- Parameters: p_enough  an upper bound will do if it is no higher than this
 --             p_locked  the caller holds the queue's own lock of queue_limits_lock_v1
--- Algorithm:  a stored count, together with what was pushed since, is an upper bound. Whatever else
---             adds work, or removes partitions, deletes the count (queue_size_forget_v1), and its
---             age covers a race with that.
---             What only reading queues or absent groups have yet to get does not count. Their
---             queues are counted each time, because the bound would read that backlog.
---             With p_locked, a count is stored for a second if it leaves room for further pushes.
---             A count that has read many open rows of log_jobs is always stored, and for five
---             minutes. Its bound may also refuse, for about ten times as long as the count takes.
--- Tables:     queue_sizes (insert, delete), those of queue_listed_size_v1, queue_pushed_v1 and
---             queue_load_v1 (read)
--- Locks:      to store a count, the queue's lock of queue_limits_lock_v1 (tried); its row of
---             queue_sizes SKIP LOCKED
+-- Algorithm:  see README.md. One statement reads a count or a bound together with the additions
+--             that it includes, so each addition is either included or still to be found.
+-- Tables:     those of queue_size_stored_v1, queue_additions_v1 and queue_size_count_v1 (read),
+--             those of queue_size_store_v1
+-- Locks:      those of queue_size_store_v1
 create or replace function queen.queue_size_v1(
     p_queue_id uuid, p_enough bigint, p_locked boolean default false
 )
@@ -21,47 +14,73 @@ returns bigint
 language plpgsql
 as $$
 declare
-    c_many constant int := 1000;
+    c_lifetime constant interval := '1 hour';
+    c_longest_stall constant interval := '5 seconds';
+    c_many_writers constant int := 8;
     c_spare constant int := 10;
-    c_listed constant bigint := queen.queue_listed_size_v1(p_queue_id);
-    v_size record;
-    v_load record;
+    v_read record;
+    v_size queen.queue_sizes;
+    v_bound bigint; -- NULL = there is none
     v_now timestamptz;
 begin
-    if c_listed is not null then
-        return c_listed;
-    end if;
-    select s.pending, n.pushed - s.pushed as added, s.counted_at, s.shared_until
-    into v_size
-    from queen.queue_size_stored_v1(p_queue_id) as s, queen.queue_pushed_v1(p_queue_id) as n;
+    -- 1. Read the bound. It decides if it leaves room, or may refuse.
+    select stored.size, added.messages, added.writers, pg_current_snapshot() as snapshot
+    into v_read
+    from (
+        select (
+            select row(last.*)::queen.queue_sizes
+            from queen.queue_size_stored_v1(p_queue_id) as last
+        ) as size
+        offset 0
+    ) as stored
+    cross join lateral queen.queue_additions_v1(p_queue_id, stored.size) as added;
+    v_size := v_read.size;
     v_now := clock_timestamp();
-    if found
-        and v_size.added >= 0
-        and v_now >= v_size.counted_at
-        and (v_size.shared_until <> v_size.counted_at
-             or v_now < v_size.counted_at + interval '1 second')
-        and (v_size.pending + v_size.added <= p_enough or v_now < v_size.shared_until)
-    then
-        return v_size.pending + v_size.added;
+    if v_now >= v_size.counted_at and v_now < v_size.expires_at then
+        v_size.pushed := v_size.pushed + v_read.messages;
+        v_bound := v_size.pending + v_size.pushed;
+    else
+        v_size.expires_at := v_now + c_lifetime;
     end if;
-    select l.pending, l.pushed, l.open
-    into v_load
-    from queen.queue_load_v1(array[p_queue_id]) as l;
-    if found
-        and (v_load.open >= c_many or (p_locked and v_load.pending + c_spare <= p_enough))
-        and pg_try_advisory_xact_lock(hashtextextended('queen.limit/' || p_queue_id, 42))
+    if v_bound <= p_enough
+        or (v_bound is not null
+            and v_now < v_size.shared_until
+            and v_size.pushed <= v_size.pending / 10)
     then
-        perform queen.queue_size_forget_v1(p_queue_id);
+        if cardinality(v_read.writers) >= c_many_writers then
+            perform queen.queue_size_store_v1(v_size, v_read.snapshot, v_read.writers);
+        end if;
+        return v_bound;
+    end if;
+
+    -- 2. Count.
+    select counted.pending, counted.shared_for, added.writers, pg_current_snapshot() as snapshot
+    into v_read
+    from queen.queue_size_count_v1(p_queue_id) as counted,
+         queen.queue_additions_v1(p_queue_id, v_size) as added;
+
+    -- 3. Store the count. A small queue gains from that only if a writer leaves room for more.
+    if v_read.shared_for > interval '0'
+        or (p_locked and v_read.pending + c_spare <= p_enough)
+        or cardinality(v_read.writers) >= c_many_writers
+    then
         v_now := clock_timestamp();
-        insert into queen.queue_sizes
-        select p_queue_id, v_load.pending, v_load.pushed, v_now,
-               v_now
-                   + case when v_load.open >= c_many then v_load.open else 0 end
-                       * interval '5 microseconds'
-        where not exists (select from queen.queue_size_stored_v1(p_queue_id))
-        on conflict
-        do nothing;
+        v_size.queue_id := p_queue_id;
+        v_size.pending := v_read.pending;
+        v_size.pushed := 0;
+        v_size.full_since := case
+            when v_read.pending <= p_enough then null
+            when v_read.pending >= v_bound then coalesce(v_size.full_since, v_now)
+            else v_now
+        end;
+        v_size.shared_until := v_now + greatest(
+            v_read.shared_for,
+            least(
+                (v_now - coalesce(v_size.full_since, v_now)) / 2,
+                10 * v_read.shared_for,
+                c_longest_stall));
+        perform queen.queue_size_store_v1(v_size, v_read.snapshot, v_read.writers);
     end if;
-    return coalesce(v_load.pending, 0);
+    return v_read.pending;
 end
 $$;

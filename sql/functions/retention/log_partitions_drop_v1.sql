@@ -4,7 +4,7 @@
 -- Algorithm:  the catalog goes first, which waits for whoever is making a cursor. log_sweep_v1
 --             removes their work.
 -- Tables:     log_catalog, dlq_copies and log_spared (by cascade), log_partitions, log_consumers
---             (delete), those of queue_size_forget_v1 and dropped_partitions_add_v1
+--             (delete), those of dropped_partitions_add_v1
 -- Locks, in order: log_catalog rows, log_consumers FOR UPDATE ascending by (partition_id,
 --             consumer_group)
 create or replace function queen.log_partitions_drop_v1(p_ids uuid[])
@@ -26,8 +26,6 @@ begin
     order by c.partition_id, c.consumer_group
     for update;
     delete from queen.log_consumers c where c.partition_id = any (p_ids);
-    perform queen.queue_size_forget_v1(k.queue_id)
-    from (select distinct r.queue_id from unnest(v_rows) as r) as k;
     perform queen.dropped_partitions_add_v1(v_rows, p_erased => false);
     return v_rows;
 end

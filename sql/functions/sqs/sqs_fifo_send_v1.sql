@@ -41,6 +41,7 @@ declare
     v_queue_ids uuid[]; -- by place, as are the next two
     v_segments int[];
     v_steps int[]; -- from the base of its segment
+    v_is_limited boolean; -- any of the queues
     v_claimed uuid[]; -- message ids
     v_ids uuid[]; -- by segment, as are the next two
     v_bases bigint[];
@@ -49,11 +50,15 @@ begin
     -- 1. Find the queue and the segment of each message. Stop if a queue is missing.
     select array_agg(queue.id order by segment.ord, nth),
            array_agg(segment.ord order by segment.ord, nth),
-           array_agg(nth - 1 order by segment.ord, nth)
-    into v_queue_ids, v_segments, v_steps
+           array_agg(nth - 1 order by segment.ord, nth),
+           bool_or(queue.is_limited)
+    into v_queue_ids, v_segments, v_steps, v_is_limited
     from unnest(p_queues, p_counts) with ordinality as segment (name, count, ord)
     left join lateral (
-        select queues.id from queen.queues where queues.name = segment.name limit 1
+        select queues.id, queen.queue_is_limited_v1(queues.max_size, queues.enforce) as is_limited
+        from queen.queues
+        where queues.name = segment.name
+        limit 1
     ) as queue on true
     cross join lateral generate_series(1, segment.count) as nth;
     if array_position(v_queue_ids, null) is not null then
@@ -115,7 +120,9 @@ begin
     select array_agg(stored.base_offset order by stored.ordinal),
            array_agg(stored.created_at order by stored.ordinal)
     into v_bases, v_times
-    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, p_request_id => null) as stored;
+    from queen.log_allocate_v1(
+        v_ids, p_counts, p_hashes, p_blobs, p_request_id => null, p_unlimited => not v_is_limited
+    ) as stored;
 
     -- 6. Record each message's time and offset with its key, for the answer to a duplicate.
     return query

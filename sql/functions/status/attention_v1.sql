@@ -178,7 +178,8 @@ begin
                        ('full',
                         queen.queue_is_limited_v1(queue.max_size, queue.enforce)
                         and load.pending >= queue.max_size
-                        and (queen.queue_listed_size_v1(queue.id) < queue.max_size) is not true)
+                        and ((queen.queue_listed_size_v2(queue.id)).pending < queue.max_size)
+                            is not true)
             ) as verdict (state, applies)
             where verdict.applies
             union all

@@ -11,10 +11,10 @@
 --             made since the last look at any, or in the last five minutes.
 -- Tables:     queues, log_segments (sample), log_catalog, those of queue_load_v1, queue_unread_v1, jobs_cancelled_between_v1,
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
---             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, queue_sizes, log_failures,
+--             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
---             group_lag_add_v1, group_history_purge_v1 and workers_purge_v1
--- Locks:      advisory (try)
+--             group_lag_add_v1, group_history_purge_v1, workers_purge_v1 and queue_sizes_trim_v1
+-- Locks:      advisory (try), those of queue_sizes_trim_v1
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
 set enable_bitmapscan = off
@@ -167,6 +167,6 @@ begin
     perform queen.group_losses_purge_v1();
     perform queen.group_history_purge_v1(v_last);
     delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
-    delete from queen.queue_sizes s where s.counted_at < v_now - interval '5 minutes' or not exists (select 1 from queen.queues q where q.id = s.queue_id);
+    perform queen.queue_sizes_trim_v1();
 end
 $$;

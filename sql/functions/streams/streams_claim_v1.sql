@@ -68,7 +68,8 @@ begin
           and c.partition_id = v_asked.own_id
           and c.consumer_group = p_group
           and c.generation = v_cursor.generation;
-        perform queen.log_work_add_v1(g.queue_id, g.id, array[v_asked.own_id])
+        perform queen.log_work_add_v1(
+            g.queue_id, g.id, array[v_asked.own_id], p_adds_pending => false)
         from queen.log_groups g
         where v_status = 'claimed'
           and g.queue_id = v_partition.queue_id

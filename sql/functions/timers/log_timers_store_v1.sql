@@ -17,16 +17,20 @@ as $$
 #variable_conflict use_column
 declare
     v_ids uuid[];
+    v_limited int[];
 begin
     perform queen.push_segments_check_v1(
         p_queues, p_partitions, p_counts, p_hashes,
         array_fill(-1::bigint, array[cardinality(p_queues)]),
         p_blobs);
-    v_ids := (queen.push_partitions_v1(p_queues, p_partitions, p_counts, false)).p_ids;
+    select resolved.p_ids, resolved.p_limited
+    into v_ids, v_limited
+    from queen.push_partitions_v1(p_queues, p_partitions, p_counts, true) as resolved;
     perform queen.push_lock_v2(v_ids, null, p_counts, null);
     return query
     select p_queues[a.ordinal], p_partitions[a.ordinal], p_counts[a.ordinal]::bigint,
            v_ids[a.ordinal], a.base_offset + p_counts[a.ordinal] - 1
-    from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, null) as a;
+    from queen.log_allocate_v1(
+        v_ids, p_counts, p_hashes, p_blobs, null, p_unlimited => v_limited is null) as a;
 end
 $$;

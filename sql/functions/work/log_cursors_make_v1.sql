@@ -67,7 +67,11 @@ begin
     perform queen.jobs_inherit_v1(p_group, u.id)
     from unnest(v_working || v_idle) as u (id)
     where queen.job_partition_is_v1(u.id);
-    perform queen.log_work_add_v1(p_group.queue_id, p_group.id, v_working || c_held),
+    -- The figures of a group that follows every partition include the cursors that it lacks.
+    perform queen.log_work_add_v1(
+                p_group.queue_id, p_group.id, v_working || c_held,
+                p_adds_pending =>
+                    p_group.cursors_from is null or p_group.seeding or p_offset is not null),
             queen.log_work_add_v1(p_group.queue_id, 0, v_idle);
     return coalesce(cardinality(v_working || v_idle), 0);
 end

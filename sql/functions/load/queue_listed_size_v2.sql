@@ -1,17 +1,19 @@
--- queue_listed_size_v1: the messages that count towards maxSize, in a queue where the lag of some
+-- queue_listed_size_v2: the messages that count towards maxSize, in a queue where the lag of some
 -- groups does not: that of reading queues, and of absent groups.
 --
--- Returns:    NULL if the caller must count the whole queue instead
+-- Returns:    pending  NULL if the caller must count the whole queue instead
+--             partitions, open  how many partitions and open rows of log_jobs it has counted
 -- Algorithm:  it reads only the work lists of the other groups, so a group that is far behind costs
 --             nothing. In a source, a group that is being seeded counts where it has cursors.
 --             Elsewhere the lists must have all that is pending, so a present group must follow
 --             every partition, and none may be in its seeding. A job queue gains nothing here: it
---             has few partitions, and its open rows need the stored count of queue_size_v1.
+--             has few partitions.
 -- Tables:     log_catalog, queue_sources, log_groups, those of absent_groups_v1, log_listed_v1,
 --             cursor_lag_v1 and partition_load_v2 (read)
 -- Locks:      none
-create or replace function queen.queue_listed_size_v1(p_queue_id uuid)
-returns bigint
+create or replace function queen.queue_listed_size_v2(
+    p_queue_id uuid, out pending bigint, out partitions bigint, out open bigint
+)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
@@ -31,9 +33,9 @@ begin
     into v_is_source, v_absent;
     if not v_is_source then
         if v_absent = '{}' then
-            return null;
+            return;
         elsif queen.job_partition_of_v1(p_queue_id) is not null then
-            return null;
+            return;
         end if;
     end if;
 
@@ -45,32 +47,32 @@ begin
       and consumer.consumer_group <> all (v_absent)
       and not exists (select from queen.queue_sources link where link.group_id = consumer.id);
     if not v_is_source and v_covers is not true then
-        return null;
+        return;
     end if;
     v_partitions := array(
         select distinct listed.partition_id
         from unnest(v_groups) as consumer (id),
              queen.log_listed_v1(p_queue_id, consumer.id) as listed
     );
+    partitions := cardinality(v_partitions);
 
     if not v_is_source then
-        return (
-            select coalesce(sum(load.pending), 0)
-            from unnest(v_partitions) as active (id),
-                 queen.partition_load_v2(active.id, null, false) as load
-        );
+        select coalesce(sum(load.pending), 0), coalesce(sum(load.open), 0)
+        into pending, open
+        from unnest(v_partitions) as active (id),
+             queen.partition_load_v2(active.id, null, false) as load;
+        return;
     end if;
-    return (
-        select coalesce(sum(slowest.lag), 0)
-        from unnest(v_partitions) as active (id)
-        cross join lateral queen.log_partition_v1(active.id) as stored
-        cross join lateral (
-            select max(consumer.lag) as lag
-            from queen.cursor_lag_v1(active.id) as consumer,
-                 queen.cursor_is_absent_v1(
-                     row(stored.*), consumer.consumer_group, consumer.cursor) as verdict
-            where consumer.group_id = any (v_groups) and not verdict.is_absent
-        ) as slowest
-    );
+    select coalesce(sum(slowest.lag), 0), coalesce(sum(slowest.open), 0)
+    into pending, open
+    from unnest(v_partitions) as active (id)
+    cross join lateral queen.log_partition_v1(active.id) as stored
+    cross join lateral (
+        select max(consumer.lag) as lag, sum(consumer.open) as open
+        from queen.cursor_lag_v1(active.id) as consumer,
+             queen.cursor_is_absent_v1(
+                 row(stored.*), consumer.consumer_group, consumer.cursor) as verdict
+        where consumer.group_id = any (v_groups) and not verdict.is_absent
+    ) as slowest;
 end
 $$;

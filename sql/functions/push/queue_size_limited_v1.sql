@@ -1,0 +1,28 @@
+-- queue_size_limited_v1: the trigger that voids a queue's stored count when maxSize is turned on.
+--
+-- Algorithm:  a write that is under way records no addition, and the first count may not see it.
+--             So the counts of the next second expire at its end, before a configure call answers.
+--             A queue that this transaction has created has no such write.
+-- Tables:     queue_sizes (delete, insert)
+-- Locks:      those rows
+create or replace function queen.queue_size_limited_v1()
+returns trigger
+language plpgsql
+as $$
+declare
+    c_now constant timestamptz := clock_timestamp();
+begin
+    if queen.queue_is_limited_v1(old.max_size, old.enforce) then
+        return null;
+    end if;
+    delete from queen.queue_sizes where queue_sizes.queue_id = new.id;
+    insert into queen.queue_sizes (queue_id, pending, pushed, counted_at, shared_until, expires_at)
+    select new.id, 0, 0, c_now, c_now, c_now + interval '1 second'
+    where new.created_at <> now();
+    return null;
+end
+$$;
+
+create or replace trigger queue_size_limited after update on queen.queues for each row
+when (new.max_size > 0 and (old.max_size <= 0 or old.enforce is distinct from new.enforce))
+execute function queen.queue_size_limited_v1();

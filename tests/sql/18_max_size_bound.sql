@@ -1,0 +1,107 @@
+-- The bound of maxSize is never below a count: after writes that race with the count, and after random operations.
+\ir sessions.psql
+select no_plan();
+select pg_temp.hurry();
+
+create function pg_temp.id(p_queue text) returns uuid language sql as $$ select id from queen.queues where name = p_queue $$;
+create function pg_temp.limit_to(p_queue text, p_size int) returns void language sql as $$
+    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size, 'enforce', '["maxSize"]'::jsonb)) $$;
+create function pg_temp.bound(p_queue text) returns int language sql as $$ select queen.queue_size_v1(pg_temp.id(p_queue), 100000, true)::int $$;
+create function pg_temp.recount(p_queue text) returns int language sql as $$
+    select queen.queue_size_forget_v1(pg_temp.id(p_queue));
+    select pg_temp.bound(p_queue) $$;
+
+select pg_temp.limit_to('q', 100), pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.pop('q', 'w', p_auto => true) \g /dev/null
+select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select pg_temp.push('q', 'p', '{d,e}')$$) \g /dev/null
+select pg_temp.push('q', 'other', '{f}') \g /dev/null
+select is(pg_temp.recount('q'), 1, 'a count does not see a write without the lock that is under way');
+select is(pg_temp.recount('q'), 1, 'nor does the next');
+select pg_temp.do('a', 'commit');
+select is(pg_temp.bound('q'), 3, 'the bound has it after its commit');
+
+select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select queen.group_seek_v2('g', 'q', null, false, '2000-01-01')::text$$) \g /dev/null
+select is(pg_temp.recount('q'), 3, 'the same goes for a seek');
+select pg_temp.do('a', 'commit');
+select is(pg_temp.bound('q'), 6, 'whose messages count after its commit');
+
+select pg_temp.do('a', 'begin'), pg_temp.on('a', format('select queen.queue_size_forget_v1(%1$L)::text || queen.queue_size_v1(%1$L, 100, true)', pg_temp.id('q'))) \g /dev/null
+select pg_temp.push('q', 'p', '{g}') \g /dev/null
+select is(pg_temp.recount('q'), 7, 'a count does not wait for another that is being stored');
+select pg_temp.do('a', 'commit');
+select is(pg_temp.bound('q'), 7, 'and takes no addition from it');
+
+select from queen.log_allocate_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('h')], '{h}', null) \g /dev/null
+select is(pg_temp.bound('q'), 8, 'a replay counts, which does not know the limit');
+
+update queen.queue_sizes set unseen_from = '9000000000', unseen = '{}';
+select pg_temp.push('q', 'p', '{i}') \g /dev/null
+select is(pg_temp.bound('q'), 9, 'a count from another cluster is not continued');
+update queen.queue_sizes set pending = 0, pushed = 0, expires_at = null, unseen_from = null, unseen = null;
+select is(pg_temp.bound('q'), 9, 'nor is one of 1.1.0');
+
+select pg_temp.limit_to('q', 0) \g /dev/null
+select pg_temp.push('q', 'p', '{j}') \g /dev/null
+select pg_temp.limit_to('q', 100) \g /dev/null
+select cmp_ok((select max(expires_at - counted_at) from queen.queue_sizes), '=', '1 second', 'a new limit gets counts that expire soon');
+select is(pg_temp.bound('q'), 10, 'which include what was pushed without a limit');
+
+select queen.label_subscribe_v1('walk', '', 'away', 'all', '') \g /dev/null
+select pg_temp.limit_to('walk.ack', 100) \g /dev/null
+select pg_temp.push('walk.ack', 'p', '{a,b,c}'), pg_temp.pop('walk.ack', 'w', p_auto => true) \g /dev/null
+select is(pg_temp.bound('walk.ack'), 0, 'an absent group does not count');
+select pg_temp.ack('walk.ack', '', 'a:completed', 'away') \g /dev/null
+select is(pg_temp.bound('walk.ack'), 2, 'until it acks');
+
+create function pg_temp.act(p_queue text, p_step int) returns text language plpgsql as $$
+declare
+    c_is_jobs constant boolean := p_queue like '%jobs';
+    c_partition constant text := case when c_is_jobs then queen.job_partition_name_v1() else 'p' || floor(random() * 5) end;
+    c_group constant text := ('{g0,g1,away}'::text[])[1 + floor(random() * 3)];
+    c_dice constant int := floor(random() * 100);
+begin
+    case
+    when c_dice < 25 then perform pg_temp.push(p_queue, c_partition, array['a' || p_step, 'b' || p_step]);
+    when c_dice < 30 then perform queen.log_timers_store_v1(array[p_queue], array[c_partition], '{1}', array[pg_temp.hash('t' || p_step)], '{t}');
+    when c_dice < 36 then perform pg_temp.pop(p_queue, 'w', 3, 2, c_group, p_mode => case c_group when 'g0' then 'all' else 'new' end);
+    when c_dice < 52 then perform pg_temp.pop(p_queue, 'w', 99, 9, c_group, p_auto => true);
+    when c_dice < 56 then perform pg_temp.expire(p_queue, c_group);
+    when c_dice < 63 then perform queen.group_seek_v2(c_group, p_queue, case when random() < 0.5 and not c_is_jobs then c_partition end, random() < 0.5, '1970-01-01Z');
+    when c_dice < 67 then perform queen.group_delete_v3(c_group, p_queue, random() < 0.7, true, 2); -- as from a large queue
+    when c_dice < 71 then perform pg_temp.delete_group(c_group, p_queue, random() < 0.7);
+    when c_dice < 75 then perform queen.log_retention_cut_v1(pg_temp.pid(p_queue, c_partition), 'infinity', null, 1);
+    when c_dice < 77 then perform queen.queue_clear_v2(p_queue, '', '', null, p_small => 3);
+    when c_dice < 80 then perform queen.log_partitions_cleanup_v1(9, -1);
+    when c_dice < 86 then
+        perform queen.configure_v2('reader of ' || p_queue, jsonb_build_object('options', jsonb_build_object('from', case when random() < 0.5 then array[p_queue] end)),
+                                   false, p_checked => true) where not c_is_jobs;
+    when c_dice < 93 then perform queen.log_sweep_v1(3, 0);
+    else perform pg_temp.upkeep();
+    end case;
+    return format('step %s, dice %s', p_step, c_dice);
+end $$;
+
+-- Every step begins with an exact bound. Returns how many ended with a higher one.
+create procedure pg_temp.walk(p_queue text, p_steps int, inout p_above int default 0) language plpgsql as $$
+declare
+    v_where text;
+    v_bound int;
+    v_count int;
+begin
+    for i in 1 .. p_steps loop
+        v_where := pg_temp.act(p_queue, i);
+        commit;
+        v_bound := pg_temp.bound(p_queue);
+        v_count := pg_temp.recount(p_queue);
+        assert v_bound >= v_count, format('%s: %s is below %s after %s', p_queue, v_bound, v_count, v_where);
+        p_above := p_above + (v_bound > v_count)::int;
+        commit;
+    end loop;
+end $$;
+
+select setseed(0.19), pg_temp.limit_to('walk.ordered', 100000), pg_temp.configure('walk.jobs', '{"profile": "jobs", "maxSize": 100000}') \g /dev/null
+call pg_temp.walk('walk.ordered', pg_temp.sized(150, 3000)) \gset
+select cmp_ok(:p_above, '>', 3, 'the bound holds in an ordered queue, also where it is no count');
+call pg_temp.walk('walk.jobs', pg_temp.sized(80, 1500)) \gset
+select cmp_ok(:p_above, '>', 1, 'and in a job queue');
+
+select * from finish();
