@@ -23,7 +23,7 @@ begin
         select load.pending, load.open,
                (
                    select count(*)
-                   from (select from queen.log_listed_v1(p_queue_id, 0) limit load.pending) as listed
+                   from (select from queen.log_listed_v1(p_queue_id, 0) limit load.pending) as work
                    where load.pending >= c_many_partitions
                )
         into pending, v_open, v_partitions
