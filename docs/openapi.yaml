@@ -6548,7 +6548,7 @@ components:
       format: uuid
       description: >-
         The partitionId of a fetch or pop. It needs an expectedOffset in the same item. If the partition has another id or does not exist, the request gets 409 partition_replaced.
-        A host of 1.1.0 ignores it with a warning, or answers 400 under strict handling.
+        A host of 1.1.0 ignores it with a warning.
     PushedOffset: {type: integer, description: 'The offset of the message, or of the original of a duplicate. It is absent while that message has not reached the log.'}
     PushItem:
       type: object

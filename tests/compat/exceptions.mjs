@@ -243,12 +243,12 @@ const ADDITIONS = [
         corrects: 'The line about a damaged segment did not name its queue. The test takes the first line that does for that of the dead letters.',
     },
     ...[[SECOND, 'fetch'], [[...THIRD, ...FOURTH, ...FIFTH, ...SIXTH, ...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], 'fetch/fetch']].map(([releases, file]) => ({
-        releases, file, test: 'reads from any offset and consumes nothing', error: "{ + hasMore: false, […] + nextOffset: 5, partition: 'Default', + partitionId: '…', queue: '…', […]",
+        releases, file, test: 'reads from any offset and consumes nothing', error: "{ + hasMore: false, […] + nextOffset: 5, […] + partitionId: '…', […]",
         corrects: 'A fetch did not say which partition its offsets belong to, nor that it is only a page. The test compares the whole entry.',
     })),
     {
         releases: ['ab1ad7e3'], file: 'fetch/fetch', test: 'reads from any offset and consumes nothing',
-        error: "{ + hasMore: false, highWatermark: 5, logStartOffset: 0, + nextOffset: 5, partition: 'Default', […]",
+        error: "{ + hasMore: false, + highWatermark: 5, + logStartOffset: 0, + nextOffset: 5, - highWatermark: 5, - logStartOffset: 0, partition: 'Default', ... } ] }",
         corrects: 'A fetch did not say that it is only a page. The test compares the whole entry.',
     },
     {

@@ -53,6 +53,17 @@ describe('the mark of a reader', () => {
         assert.deepEqual(await read([b, last]), ['HISTORY_UNKNOWN', '']);
     });
 
+    it('is judged after a truncation inside a segment, but not after one at its end', async () => {
+        const queue = unique();
+        for (const segment of ['abc', 'd']) await c.queen.push(queue, [...segment], 'p');
+        const [a, , third] = await placesOf(queue, 'p');
+        const truncate = (beforeOffset) => c.queen.post(`/api/v1/queues/${queue}/truncate`, { partition: 'p', beforeOffset });
+        await truncate(1);
+        assert.deepEqual(await read([a, other(a, '2999-01-01T00:00:00Z'), { queue, partition: 'p', last: 9 }]), ['bcd', 'HISTORY_CHANGED', 'bcd']);
+        await truncate(3);
+        assert.deepEqual(await read([a, third]), ['OFFSET_OUT_OF_RANGE', 'HISTORY_UNKNOWN']);
+    });
+
     it('is checked where a job partition takes over the offsets of Default', async () => {
         const queue = unique();
         await c.queen.push(queue, [...'ab']);
