@@ -28,7 +28,6 @@ export const FORMAT_12 = {
         };
     },
 
-<<<<<<< HEAD
     async 'a partition that is truncated inside a leased segment, and one that is truncated to its end'() {
         await queen.configure('cut.log', { leaseTime: 3600 });
         await queen.push('cut.log', ['a', 'b', 'c']);
@@ -40,14 +39,14 @@ export const FORMAT_12 = {
             assert.deepEqual(entries.map(({ logStartOffset, records }) => [logStartOffset, records.map(({ transactionId }) => transactionId)]), [[1, ['b', 'c']], [1, []]]);
             for (const message of batch) assert.equal((await post('/api/v1/ack', ackOf(message)))[0].success, true);
         };
-=======
+    },
+
     async 'the count of a queue with maxSize, and what was pushed after it'() {
         const queue = 'counted.size';
         const push = async (count) => (await queen.pushItems(Array.from({ length: count }, () => ({ queue, payload: 1 })))).status;
         await queen.configure(queue, { enforce: ['maxSize'], maxSize: 30 });
         assert.deepEqual([await push(10), await push(10)], [201, 201]);
         return async () => assert.deepEqual([await push(11), await push(10)], [429, 201]);
->>>>>>> 921a648a (Test a large queue's maxSize beside a host of 1.1.0, and across upgrades)
     },
 
     async 'retentionBytes and its count'() {
