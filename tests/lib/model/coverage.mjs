@@ -3,6 +3,7 @@ import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
 import { FLOW_KEY_WEIGHTS, JOB_WEIGHTS } from './jobs/walk.mjs';
 import { KINDS } from './lists/queues.mjs';
 import { LIST_WEIGHTS } from './lists/walk.mjs';
+import { TRUNCATION_VARIANT } from './steps_truncate.mjs';
 import { SUBSCRIPTION_WEIGHTS } from './subscriptions/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
@@ -48,6 +49,16 @@ const CASES = {
     maxDeliveries: ['single delivery', 'message given up'],
     retention: ['retentionSeconds', 'completedRetentionSeconds', 'maxWaitTimeSeconds', 'failed message deleted', 'expired unread'],
     replay: ['new copy', 'one copy for several dead letters', 'served by an earlier copy', 'copy of a copy'],
+};
+
+const TRUNCATION_CASES = {
+    step: Object.keys(TRUNCATION_VARIANT.steps),
+    truncate: [
+        'finished messages', 'forced', 'refused', 'dry run', 'nothing to delete', 'beyond the end', 'inside a segment', 'between segments', 'to the end',
+        'inside a segment without hashes', 'through a lease', 'a whole lease', 'a replayed copy', 'dead letters kept',
+    ],
+    'append after a truncation': ['stored', 'refused', 'stored in an emptied partition'],
+    ack: ['deleted under its lease'],
 };
 
 const JOB_CASES = {
@@ -120,3 +131,4 @@ export const REQUIRED_JOB_CASES = [...named(JOB_CASES), ...REQUIRED_PAIRS];
 export const REQUIRED_LIST_CASES = named(LIST_CASES);
 export const REQUIRED_SIZE_CASES = named(SIZE_CASES);
 export const REQUIRED_SUBSCRIPTION_CASES = named(SUBSCRIPTION_CASES);
+export const REQUIRED_TRUNCATION_CASES = named(TRUNCATION_CASES);
