@@ -97,7 +97,8 @@ describe('the OpenAPI document', () => {
             const w = requests && !onlyReads(route) ? await tenant() : operator;
             for (const [target, , body] of requests?.(w) ?? [[path, null, SWITCHES[route]]]) {
                 const { status, text } = await w.send(methodOf(route), target, body);
-                assert.ok(status < 300 || status === 409, text);
+                if (route === 'POST api/v1/queues/:/truncate') assert.match(text, /not_ordered/); // it is a job queue; the readers' case below succeeds
+                else assert.ok(status < 300 || status === 409, text);
             }
         });
     }

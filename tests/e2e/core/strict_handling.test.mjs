@@ -70,6 +70,7 @@ describe('strict handling', () => {
                 const answer = await w.send(method, target, body);
                 assert.equal(answer.headers['preference-applied'], 'handling=strict');
                 if (route === 'POST api/v1/jobs/:/:/progress') return assertRefused(answer, /progress was ignored/); // the message is no job
+                if (route === 'POST api/v1/queues/:/truncate') return assertRefused(answer, /not_ordered/); // the queue is a job queue
                 assert.ok(answer.status < 300 || answer.status === 409, answer.text);
                 if (changes) assert.ok(typeof expected === 'string' ? answer.text.includes(expected) : expected(answer.json), answer.text);
             });
