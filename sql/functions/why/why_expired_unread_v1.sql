@@ -13,7 +13,9 @@ as $$
                'explanation', format(
                    '%s has deleted %s that the group %s had not finished.', limits.subject,
                    queen.why_messages_v1(loss.messages), to_json(loss.consumer_group)),
-               'remedy', format('Start or speed up its consumers, or raise %s.', limits.options),
+               'remedy', format(
+                   'Start or speed up its consumers, or %s.',
+                   coalesce('raise ' || limits.options, 'truncate without force')),
                'groups', array[loss.consumer_group],
                'count', loss.messages)
     from queen.group_losses_v1(p_queue_id) as loss

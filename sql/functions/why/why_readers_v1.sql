@@ -89,8 +89,9 @@ begin
                        '%s of %s has deleted %s that the reader %s had not read.', limits.subject,
                        v_names[2], queen.why_messages_v1(loss.messages), v_names[1]),
                    format(
-                       'Remove what holds the reader up, or raise the %s of %s.',
-                       limits.options, v_names[2]),
+                       'Remove what holds the reader up, or %s.',
+                       coalesce('raise the ' || limits.options || ' of ' || v_names[2],
+                                'truncate without force')),
                    loss.messages, null
             from queen.group_losses_v1((v_link.link).source_id) as loss
             cross join queen.why_limit_words_v1((v_link.link).source_id) as limits

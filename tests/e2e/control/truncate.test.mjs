@@ -4,6 +4,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
+import { enforceSizes } from '../../lib/internals/retention_bytes.mjs';
 import { damageSegments, repeatSegment } from '../../lib/internals/segments.mjs';
 import { cleanUpIdle, lockLastSegmentSql, storedBlobs } from '../../lib/internals/truncation.mjs';
 import { purgeHashes } from '../../lib/internals/txns.mjs';
@@ -129,7 +130,7 @@ describe('truncating a partition', () => {
         assert.deepEqual((await truncate(queue, 4, { force: true })).unfinished, []);
         const { expiredUnread, totalLag } = await groupOf(queue);
         assert.deepEqual([expiredUnread, totalLag], [3, 1]);
-        assert.match(JSON.stringify(await get(`resources/queues/${queue}/why`)), /expired_unread/);
+        assert.match(JSON.stringify(await get(`resources/queues/${queue}/why`)), /A forced truncation [^}]* has deleted 3 messages[^}]*truncate without force/);
         await until(async () => new RegExp(`^queen_group_expired_messages_total\\{.*${queue}.*\\} 3$`, 'm').test((await c.queen.get('/metrics/prometheus')).text), 'the metric counts them');
         await c.queen.take(queue, ['e'], G);
     });
@@ -222,6 +223,19 @@ describe('truncating a partition', () => {
         await c.queen.post('/api/v1/push', { items: [1, 2, 3].map((payload) => ({ queue, partition: 'p', payload })) }, { headers: TENANT });
         const answer = await truncate(queue, 3, {}, { headers: TENANT });
         assert.deepEqual([answer.queue, answer.deleted, await stored(queue)], [queue, 3, 'ab']);
+    });
+
+    it('is taken off the count of a queue with retentionBytes, also inside a segment', async () => {
+        const queue = await filled('ab cde', { retentionEnabled: true, retentionBytes: 1e9 });
+        const isCounted = async () => {
+            await enforceSizes(c.instance);
+            return (await get(`resources/queues/${queue}`)).retainedBytes === Buffer.concat(await storedBlobs(c.instance, queue)).length;
+        };
+        await until(isCounted, 'the queue is counted');
+        for (const beforeOffset of [3, 4]) {
+            await truncate(queue, beforeOffset);
+            await until(isCounted, 'the count has fallen');
+        }
     });
 
     it('says that the boundary segment is damaged, and can delete beyond it', async () => {
