@@ -115,7 +115,7 @@ info:
     | `onlyFailedGroup` | Replay or retry of one dead letter | Always |
     | `mode=create` | `configure`, except among `options` | Always |
 
-    A condition in a reader's `where` gets 400 for a member that would change its meaning, such as `"not":true`.
+    A condition in a reader's `where` gets 400 for a member that would change its meaning, such as `"not":true` beside `field`.
 
     ## Deletions
 
@@ -1315,6 +1315,8 @@ paths:
                             queue: {type: string}
                             where: {type: [string, 'null'], description: The conditions that apply to this source.}
                       partitionBy: {type: string}
+                      catchingUp: {type: boolean, description: 'As at the top. Present if it is true, or the queue has the option start.'}
+                  catchingUp: {type: boolean, description: 'Present with route. The reader has yet to judge messages that a source held when it was added with start all, or at the last seek.'}
         '404': {$ref: '#/components/responses/NoTaskQueue'}
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
@@ -6817,21 +6819,33 @@ components:
             where: {$ref: '#/components/schemas/Conditions'}
     Conditions:
       description: |
-        A message is copied if all of them hold. As text, they are joined by `and`, as in `data.total >= 1000 and partition prefix 'eu-'`. Answers show the text.
-        readers.md has the rules.
+        Selects the messages that are copied, as in `data.total >= 1000 and (partition prefix 'eu-' or data.tags contains 'gift')`. All entries of a list must hold. Answers show the text.
+        There are at most 16 conditions, and 32 levels of nesting. readers.md has the rules.
       anyOf:
         - $ref: '#/components/schemas/Text'
+        - $ref: '#/components/schemas/Clause'
         - type: array
           maxItems: 16
           items:
             anyOf:
               - {type: array, minItems: 2, maxItems: 3, items: {}, description: 'The field, the operator and the value'}
-              - type: object
-                required: [field, op]
-                properties:
-                  field: {type: string, description: 'queue, partition, transactionId, headers.NAME, data or data.PATH'}
-                  op: {type: string, enum: ['=', '==', '!=', '<>', '<', '<=', '>', '>=', in, exists, prefix, '!prefix']}
-                  value: {description: The operator exists needs none.}
+              - $ref: '#/components/schemas/Clause'
+    Clause:
+      anyOf:
+        - type: object
+          required: [field, op]
+          properties:
+            field: {type: string, description: 'queue, partition, transactionId, headers.NAME, data or data.PATH'}
+            op: {type: string, enum: ['=', '==', '!=', '<>', '<', '<=', '>', '>=', in, exists, contains, prefix, '!prefix', not in, not exists, not contains, not prefix]}
+            value: {description: The operators exists and not exists need none.}
+        - type: object
+          minProperties: 1
+          maxProperties: 1
+          additionalProperties: false
+          properties:
+            and: {type: array, minItems: 1, maxItems: 16, items: {type: [array, object]}, description: Entries as in the list of Conditions. All must hold.}
+            or: {type: array, minItems: 1, maxItems: 16, items: {type: [array, object]}, description: Such entries. At least one must hold.}
+            not: {type: [array, object], description: One such entry. It must not hold.}
     RateLimit:
       type: object
       required: [messages, perSeconds]

@@ -13,30 +13,44 @@ enum condition_op {
     OP_GREATER_OR_EQUAL,
     OP_IN,
     OP_EXISTS,
+    OP_CONTAINS,
     OP_PREFIX,
     OP_NOT_PREFIX,
+};
+
+struct operand_list {
+    struct operand *first, *last;
+    size_t count;
+};
+
+/* Never an object. An array has elements in place of a text. */
+struct operand {
+    struct where_value value;
+    struct operand_list elements;
+    struct operand *next; /* in its list */
 };
 
 struct condition {
     struct field field;
     enum condition_op op;
-    struct where_value *values; /* none for `exists`, one or more for `in`, else one */
-    size_t value_count;
+    struct operand_list operands; /* none for `exists`, any number for `in`, else one */
+    size_t value_count;           /* the operands, and their elements at any depth */
 };
 
-/* Appends an empty condition. NULL, with err, at the limit. */
-MUST_CHECK struct condition *condition_append(struct where *where, struct arena *arena,
-                                              struct err *err);
-
-MUST_CHECK bool condition_set_op(struct condition *condition, struct slice name, struct err *err);
+/* Sets the operator, once the field is set. With `after_not`, it must be a word. */
+MUST_CHECK bool condition_set_op(struct condition *condition, struct slice name, bool after_not,
+                                 struct err *err);
 
 const char *condition_op_name(const struct condition *condition);
 
-/* Copies an operand, once the field and the operator are set. Refuses one that can never match. */
-MUST_CHECK bool condition_add_value(struct condition *condition, struct where_value value,
-                                    struct arena *arena, struct err *err);
+/* Whether the operator is a word, so that `not` can stand before it. */
+bool condition_op_is_word(const struct condition *condition);
 
-/* The error for `in` without values. */
-bool condition_refuse_empty_list(struct err *err);
+/* Copies a value, once the operator is set. It becomes an element of `array`, or an operand if that
+ * is NULL. An array begins empty. Returns NULL, with err, at a limit and for an operand that can
+ * never match. */
+MUST_CHECK struct operand *condition_add_value(struct condition *condition, struct operand *array,
+                                               struct where_value value, struct arena *arena,
+                                               struct err *err);
 
 #endif

@@ -151,12 +151,12 @@ void doubt_field(const char *option, const struct field *field)
 static void doubt_comparison(const char *option, const struct condition *condition)
 {
     const struct field *field = &condition->field;
-    if (field->root == FIELD_DATA || condition->value_count == 0)
+    if (field->root == FIELD_DATA || condition->operands.count == 0)
         return;
     bool is_header = field->root == FIELD_HEADERS;
     const char *root = is_header ? "headers." : field_root_name(field);
     struct slice name = is_header ? field->steps[0] : SLICE_LITERAL("");
-    struct where_value value = condition->values[0];
+    struct where_value value = condition->operands.first->value;
     bool by_order = condition->op >= OP_LESS && condition->op <= OP_GREATER_OR_EQUAL;
     if (value.type != JSON_STRING)
         input_warn("%s: %s%.*s is text, so it always differs from %.*s; you may mean != '%.*s'",
@@ -168,10 +168,20 @@ static void doubt_comparison(const char *option, const struct condition *conditi
                    option, root, INPUT_QUOTE(name), condition_op_name(condition));
 }
 
+/* In SQL and other languages, an array contains another if it has all of its elements. */
+static void doubt_containment(const char *option, const struct condition *condition)
+{
+    if (condition->op == OP_CONTAINS && condition->operands.first->value.type == JSON_ARRAY)
+        input_warn("%s: contains looks for one element that equals the whole array; for several "
+                   "elements, join one contains for each with and or or",
+                   option);
+}
+
 void doubt_where(const char *option, const struct where *where)
 {
     for (size_t i = 0; i < where->count; i++) {
         doubt_field(option, &where->conditions[i].field);
         doubt_comparison(option, &where->conditions[i]);
+        doubt_containment(option, &where->conditions[i]);
     }
 }

@@ -8,7 +8,8 @@
 /* A step that looks like another language's syntax, or that holds invisible characters. */
 void doubt_field(const char *option, const struct field *field);
 
-/* The same for each field, and text that is compared with a number or by order. */
+/* The same for each field, text that is compared with a number or by order, and an array after
+ * `contains`. */
 void doubt_where(const char *option, const struct where *where);
 
 #endif

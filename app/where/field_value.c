@@ -2,24 +2,14 @@
 #include "where/decimal.h"
 #include "where/field.h"
 
-enum {
-    ESCAPE_MAX_BYTES = 6, /* the longest JSON for one byte, as in \u0061 */
-    INDEX_MAX_DIGITS = 9, /* no payload has more elements */
-};
-
-static bool key_is(struct json_value key, struct slice name, struct arena *scratch)
-{
-    size_t written = key.raw.n - 2;
-    return written >= name.n && written <= name.n * ESCAPE_MAX_BYTES &&
-           slice_equal(json_string_bytes(key, scratch), name);
-}
+enum { INDEX_MAX_DIGITS = 9 }; /* no payload has more elements */
 
 static struct json_value object_member(struct json_value object, struct slice name,
                                        struct arena *scratch)
 {
     struct json_value found = {0}, key, value;
     for (struct json_iter it = json_iterate(object); json_next_member(&it, &key, &value);)
-        if (key_is(key, name, scratch))
+        if (where_string_is(key, name, scratch))
             found = value;
     return found;
 }

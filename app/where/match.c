@@ -1,5 +1,5 @@
 /* Decides whether conditions hold for a message. */
-#include "where/condition.h"
+#include "where/clause.h"
 #include "where/decimal.h"
 
 static int bytes_compare(struct slice a, struct slice b)
@@ -15,13 +15,54 @@ static int value_compare(struct where_value a, struct where_value b)
     return a.type == JSON_NUMBER ? decimal_compare(a.text, b.text) : bytes_compare(a.text, b.text);
 }
 
-static bool value_is_listed(struct where_value value, const struct condition *condition)
+static bool value_equals(struct where_value value, const struct operand *operand,
+                         struct arena *scratch);
+
+/* It decodes only a string whose length allows a match, so a long one is not copied many times. */
+static bool element_equals(struct json_value element, const struct operand *operand,
+                           struct arena *scratch)
 {
-    for (size_t i = 0; i < condition->value_count; i++) {
-        struct where_value operand = condition->values[i];
-        if (value.type == operand.type && value_compare(value, operand) == 0)
+    if (element.type == JSON_STRING)
+        return operand->value.type == JSON_STRING &&
+               where_string_is(element, operand->value.text, scratch);
+    return value_equals(where_value_decode(element, scratch), operand, scratch);
+}
+
+static bool array_equals(struct slice array, const struct operand_list *elements,
+                         struct arena *scratch)
+{
+    struct json_iter it = json_iterate(json_of_valid(array));
+    struct json_value element;
+    for (const struct operand *wanted = elements->first; wanted != NULL; wanted = wanted->next)
+        if (!json_next(&it, &element) || !element_equals(element, wanted, scratch))
+            return false;
+    return !json_next(&it, &element);
+}
+
+static bool value_equals(struct where_value value, const struct operand *operand,
+                         struct arena *scratch)
+{
+    if (value.type != operand->value.type)
+        return false;
+    return value.type == JSON_ARRAY ? array_equals(value.text, &operand->elements, scratch)
+                                    : value_compare(value, operand->value) == 0;
+}
+
+static bool value_is_listed(struct where_value value, const struct operand_list *list,
+                            struct arena *scratch)
+{
+    for (const struct operand *operand = list->first; operand != NULL; operand = operand->next)
+        if (value_equals(value, operand, scratch))
             return true;
-    }
+    return false;
+}
+
+static bool array_contains(struct slice array, const struct operand *operand, struct arena *scratch)
+{
+    struct json_value element;
+    for (struct json_iter it = json_iterate(json_of_valid(array)); json_next(&it, &element);)
+        if (element_equals(element, operand, scratch))
+            return true;
     return false;
 }
 
@@ -52,8 +93,11 @@ static bool relation_holds(struct where_value value, enum condition_op op,
     }
 }
 
-static bool condition_holds(const struct condition *condition, struct where_value value)
+static bool condition_holds(const struct condition *condition, const struct where_message *message,
+                            struct arena *scratch)
 {
+    const struct operand_list *operands = &condition->operands;
+    struct where_value value = field_value(&condition->field, message, scratch);
     if (value.type == JSON_ABSENT)
         return false;
     switch (condition->op) {
@@ -61,21 +105,33 @@ static bool condition_holds(const struct condition *condition, struct where_valu
         return true;
     case OP_EQUAL:
     case OP_IN:
-        return value_is_listed(value, condition);
+        return value_is_listed(value, operands, scratch);
     case OP_NOT_EQUAL:
-        return !value_is_listed(value, condition);
+        return !value_is_listed(value, operands, scratch);
+    case OP_CONTAINS:
+        return value.type == JSON_ARRAY && array_contains(value.text, operands->first, scratch);
     default:
-        return relation_holds(value, condition->op, condition->values[0]);
+        return relation_holds(value, condition->op, operands->first->value);
     }
+}
+
+static bool clause_holds(const struct clause *clause, const struct where_message *message,
+                         struct arena *scratch)
+{
+    bool holds;
+    if (clause->kind == CLAUSE_CONDITION)
+        holds = condition_holds(clause->condition, message, scratch);
+    else if (clause->kind == CLAUSE_AND)
+        holds = clause_holds(clause->left, message, scratch) &&
+                clause_holds(clause->right, message, scratch);
+    else
+        holds = clause_holds(clause->left, message, scratch) ||
+                clause_holds(clause->right, message, scratch);
+    return holds != clause->negated;
 }
 
 bool where_holds(const struct where *where, const struct where_message *message,
                  struct arena *scratch)
 {
-    for (size_t i = 0; i < where->count; i++) {
-        const struct condition *condition = &where->conditions[i];
-        if (!condition_holds(condition, field_value(&condition->field, message, scratch)))
-            return false;
-    }
-    return true;
+    return where->root == NULL || clause_holds(where->root, message, scratch);
 }

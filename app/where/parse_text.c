@@ -1,11 +1,13 @@
-/* Reads conditions in the text form. */
-#include "where/condition.h"
+/* Reads conditions in the text form. `not` binds most tightly, then `and`, then `or`. No field
+ * begins with one of those words, so they need no quotes as steps of a path. */
+#include "where/clause.h"
 #include "where/text_form.h"
 
 struct parser {
     const char *p, *end;
     const char *token; /* the start of what is being read, which an error points to */
     struct buf string; /* the last quoted string, decoded */
+    struct where *where;
     struct arena *arena;
     struct err *err;
 };
@@ -45,6 +47,16 @@ static struct slice word_read(struct parser *parser, const char *extra)
     return parser_token(parser);
 }
 
+/* Takes the next token if it is this word. */
+static bool word_take(struct parser *parser, const char *word)
+{
+    parser_next(parser);
+    if (slice_is_any_case(word_read(parser, ""), word))
+        return true;
+    parser->p = parser->token;
+    return false;
+}
+
 /* The result is valid until the next string is read. */
 static bool string_read(struct parser *parser, struct slice *out)
 {
@@ -82,8 +94,9 @@ static bool field_read(struct parser *parser, struct field *field)
     return field_end(field, parser->err);
 }
 
-static bool operator_read(struct parser *parser, struct condition *condition)
+static bool operator_read(struct parser *parser, struct clause *clause)
 {
+    clause->negated = word_take(parser, "not");
     parser_next(parser);
     if (parser_at(parser, "["))
         return err_set(parser->err, "expected an operator; write an index as in data.items.0");
@@ -92,7 +105,7 @@ static bool operator_read(struct parser *parser, struct condition *condition)
     struct slice name = parser_token(parser);
     if (name.n == 0 || slice_is(name, "!"))
         name = word_read(parser, "");
-    return condition_set_op(condition, name, parser->err);
+    return condition_set_op(clause->condition, name, clause->negated, parser->err);
 }
 
 /* A number, true, false or null. */
@@ -105,63 +118,110 @@ static bool literal_read(struct parser *parser, struct where_value *out)
         if (slice_is_any_case(text, words[i]))
             text = slice_of(words[i]);
     if (text.n == 0 || !json_validate(text, &json, NULL))
-        return err_set(parser->err,
-                       "expected a value: a string in quotes, a JSON number, true, false or null");
+        return err_set(parser->err, "expected a value: a string in quotes, a JSON number, true, "
+                                    "false, null or an array in square brackets");
     *out = (struct where_value){json.type, json.raw};
     return true;
 }
 
-static bool value_read(struct parser *parser, struct condition *condition)
+static bool list_read(struct parser *parser, struct condition *condition, struct operand *array,
+                      size_t depth);
+
+/* `array` is as for condition_add_value(), and `depth` counts the arrays around the value. */
+static bool value_read(struct parser *parser, struct condition *condition, struct operand *array,
+                       size_t depth)
 {
     struct where_value value = {.type = JSON_STRING};
+    bool read;
     parser_next(parser);
-    bool read =
-        parser_at(parser, "'\"") ? string_read(parser, &value.text) : literal_read(parser, &value);
-    return read && condition_add_value(condition, value, parser->arena, parser->err);
+    if (parser_at(parser, "[")) {
+        value.type = JSON_ARRAY;
+        read = clause_check_depth(depth, parser->err);
+    } else if (parser_at(parser, "'\"")) {
+        read = string_read(parser, &value.text);
+    } else {
+        read = literal_read(parser, &value);
+    }
+    if (!read)
+        return false;
+    struct operand *added =
+        condition_add_value(condition, array, value, parser->arena, parser->err);
+    return added != NULL &&
+           (value.type != JSON_ARRAY || list_read(parser, condition, added, depth + 1));
 }
 
-static bool list_read(struct parser *parser, struct condition *condition)
+/* Reads the elements of `array`, or the operands of `in` if that is NULL. */
+static bool list_read(struct parser *parser, struct condition *condition, struct operand *array,
+                      size_t depth)
 {
     parser_next(parser);
     const char *closing = parser_at(parser, "(") ? ")" : "]";
     if (!parser_take(parser, "(["))
         return err_set(parser->err, "in needs a list, such as ('a', 'b')");
     parser_next(parser);
-    if (parser_at(parser, closing))
-        return condition_refuse_empty_list(parser->err);
+    if (parser_take(parser, closing))
+        return true;
     do {
-        if (!value_read(parser, condition))
+        if (!value_read(parser, condition, array, depth))
             return false;
         parser_next(parser);
     } while (parser_take(parser, ","));
     return parser_take(parser, closing) || err_set(parser->err, "expected ',' or '%s'", closing);
 }
 
-static bool condition_read(struct parser *parser, struct where *where)
+static bool operands_read(struct parser *parser, struct condition *condition)
 {
-    parser_next(parser);
-    struct condition *condition = condition_append(where, parser->arena, parser->err);
-    if (condition == NULL || !field_read(parser, &condition->field) ||
-        !operator_read(parser, condition))
-        return false;
     if (condition->op == OP_EXISTS)
         return true;
-    return condition->op == OP_IN ? list_read(parser, condition) : value_read(parser, condition);
+    return condition->op == OP_IN ? list_read(parser, condition, NULL, 0)
+                                  : value_read(parser, condition, NULL, 0);
 }
 
-static bool conditions_read(struct parser *parser, struct where *where)
+/* This and the next functions return NULL after an error. */
+static struct clause *condition_read(struct parser *parser)
 {
-    while (condition_read(parser, where)) {
-        if (!parser_next(parser))
-            return true;
-        struct slice word = word_read(parser, "");
-        if (slice_is_any_case(word, "or"))
-            return err_set(parser->err,
-                           "'or' is not supported; 'in' matches one of several values");
-        if (!slice_is_any_case(word, "and"))
-            return err_set(parser->err, "expected 'and' or the end of the text");
+    struct clause *clause = clause_begin(parser->where, parser->arena, parser->err);
+    bool read = clause != NULL && field_read(parser, &clause->condition->field) &&
+                operator_read(parser, clause) && operands_read(parser, clause->condition);
+    return read ? clause : NULL;
+}
+
+static struct clause *series_read(struct parser *parser, enum clause_kind kind, size_t depth);
+
+/* A condition, a negation, or a clause in parentheses. */
+static struct clause *term_read(struct parser *parser, size_t depth)
+{
+    bool negates = word_take(parser, "not");
+    if (!negates && !parser_take(parser, "("))
+        return condition_read(parser);
+    if (!clause_check_depth(depth, parser->err))
+        return NULL;
+    struct clause *clause =
+        negates ? term_read(parser, depth + 1) : series_read(parser, CLAUSE_OR, depth + 1);
+    if (clause == NULL)
+        return NULL;
+    if (negates) {
+        clause->negated = !clause->negated;
+    } else if (!parser_take(parser, ")")) {
+        err_set(parser->err, "expected 'and', 'or' or ')'");
+        return NULL;
     }
-    return false;
+    return clause;
+}
+
+/* Terms that are joined by `and`, or such series that are joined by `or`. It stops at the start of
+ * the next token. */
+static struct clause *series_read(struct parser *parser, enum clause_kind kind, size_t depth)
+{
+    struct clause *series = NULL;
+    do {
+        struct clause *next =
+            kind == CLAUSE_OR ? series_read(parser, CLAUSE_AND, depth) : term_read(parser, depth);
+        if (next == NULL)
+            return NULL;
+        series = clause_join(kind, series, next, parser->arena);
+    } while (word_take(parser, clause_kind_name(kind)));
+    return series;
 }
 
 /* Counts UTF-8 characters, from 1. */
@@ -178,8 +238,11 @@ bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
     *out = (struct where){0};
     if (slice_trim(text).n == 0)
         return true;
-    struct parser parser = {.p = text.p, .end = text.p + text.n, .arena = arena, .err = err};
-    bool read = conditions_read(&parser, out);
+    struct parser parser = {
+        .p = text.p, .end = text.p + text.n, .where = out, .arena = arena, .err = err};
+    out->root = series_read(&parser, CLAUSE_OR, 0);
+    bool read = out->root != NULL && (!parser_next(&parser) ||
+                                      err_set(err, "expected 'and', 'or' or the end of the text"));
     buf_free(&parser.string);
     if (!read)
         return err_prefix(err, "at character %zu", character_position(text.p, parser.token));

@@ -1,7 +1,7 @@
 /* Writes conditions as text. */
 #include "where/text_form.h"
 
-#include "where/condition.h"
+#include "where/clause.h"
 
 bool text_form_is_bare(char byte)
 {
@@ -39,30 +39,60 @@ static void field_write(const struct field *field, struct buf *out)
     }
 }
 
-static void condition_write(const struct condition *condition, struct buf *out)
+static void operands_write(const struct operand_list *list, const char *opening,
+                           const char *closing, struct buf *out)
+{
+    buf_put_slice(out, slice_of(opening));
+    for (const struct operand *operand = list->first; operand != NULL; operand = operand->next) {
+        if (operand != list->first)
+            BUF_PUT_LITERAL(out, ", ");
+        if (operand->value.type == JSON_ARRAY)
+            operands_write(&operand->elements, "[", "]", out);
+        else if (operand->value.type == JSON_STRING)
+            string_write(operand->value.text, out);
+        else
+            buf_put_slice(out, operand->value.text);
+    }
+    buf_put_slice(out, slice_of(closing));
+}
+
+static void condition_write(const struct condition *condition, bool negated, struct buf *out)
 {
     field_write(&condition->field, out);
-    buf_printf(out, " %s", condition_op_name(condition));
-    for (size_t i = 0; i < condition->value_count; i++) {
-        struct where_value value = condition->values[i];
-        const char *opening = condition->op == OP_IN ? " (" : " ";
-        buf_put_slice(out, slice_of(i == 0 ? opening : ", "));
-        if (value.type == JSON_STRING)
-            string_write(value.text, out);
-        else
-            buf_put_slice(out, value.text);
-    }
+    buf_printf(out, " %s%s", negated ? "not " : "", condition_op_name(condition));
     if (condition->op == OP_IN)
+        operands_write(&condition->operands, " (", ")", out);
+    else if (condition->op != OP_EXISTS)
+        operands_write(&condition->operands, " ", "", out);
+}
+
+/* `outer` is the kind of the clause around it. Where `and` meets `or`, it writes parentheses even
+ * if precedence makes them needless, so that an answer shows how the text was read. */
+static void clause_write(const struct clause *clause, enum clause_kind outer, struct buf *out)
+{
+    bool is_condition = clause->kind == CLAUSE_CONDITION;
+    if (is_condition && condition_op_is_word(clause->condition)) {
+        condition_write(clause->condition, clause->negated, out);
+        return;
+    }
+    bool is_enclosed = clause->negated || (!is_condition && clause->kind != outer);
+    if (is_enclosed)
+        buf_put_slice(out, slice_of(clause->negated ? "not (" : "("));
+    if (is_condition) {
+        condition_write(clause->condition, false, out);
+    } else {
+        clause_write(clause->left, clause->kind, out);
+        buf_printf(out, " %s ", clause_kind_name(clause->kind));
+        clause_write(clause->right, clause->kind, out);
+    }
+    if (is_enclosed)
         buf_putc(out, ')');
 }
 
 void where_write(const struct where *where, struct buf *out)
 {
-    for (size_t i = 0; i < where->count; i++) {
-        if (i > 0)
-            BUF_PUT_LITERAL(out, " and ");
-        condition_write(&where->conditions[i], out);
-    }
+    if (where->root != NULL)
+        clause_write(where->root, where->root->kind, out);
 }
 
 bool text_form_check_length(const struct where *where, struct err *err)

@@ -16,6 +16,9 @@ static inline struct where_value where_value_decode(struct json_value json, stru
                                                                     : json.raw};
 }
 
+/* Whether a JSON string has these bytes. It decodes the string only if the lengths allow that. */
+bool where_string_is(struct json_value string, struct slice bytes, struct arena *scratch);
+
 /* Refuses text that PostgreSQL cannot store. */
 MUST_CHECK bool where_check_storable(struct slice text, struct err *err);
 

@@ -1,7 +1,9 @@
-/* Conditions on a message, which must all hold. They are given as a list or as text:
+/* Conditions on a message, combined by `and`, `or` and `not`. They are given as JSON or as text:
  *
- *   [{"field": "data.n", "op": ">=", "value": 5}, ["headers.kind", "in", ["a", "b"]]]
- *   data.n >= 5 and headers.kind in ('a', 'b')
+ *   [{"field": "data.n", "op": ">=", "value": 5}, {"not": {"or": [["queue", "=", "a"], ...]}}]
+ *   data.n >= 5 and not (queue = 'a' or ...)
+ *
+ * A condition on a missing field is false, so its negation is true. There is no third value.
  *
  * In the text form, a string stands in single or double quotes. A doubled quote is the quote, a
  * backslash makes the next character literal, and a line break stands for itself. A step of a path
@@ -9,7 +11,8 @@
  * as in data.'unit price'.net. The fields of a list have no quoting (field.h).
  *
  * Parsing what where_write() wrote gives the same conditions, and writing those gives the same
- * text. The text is valid UTF-8 without NUL. */
+ * text. The text is valid UTF-8 without NUL. condition_needs_logic_v1 reads it too, to find what a
+ * keeper of 1.1.0 cannot parse. */
 #ifndef WHERE_WHERE_H
 #define WHERE_WHERE_H
 
@@ -20,20 +23,25 @@ enum {
     WHERE_MAX_CONDITIONS = 16,
     WHERE_MAX_VALUES = 64,        /* of one `in` */
     WHERE_MAX_TEXT_BYTES = 16384, /* of what where_write() writes */
+    /* Levels of `not` and parentheses, of JSON's and, or and not, or of arrays in a value. With two
+     * for each condition, either form can express all that the other can. */
+    WHERE_MAX_DEPTH = 2 * WHERE_MAX_CONDITIONS,
 };
 
+struct clause;
 struct condition;
 
 /* When zeroed, it has no condition and always holds. */
 struct where {
-    struct condition *conditions;
+    const struct clause *root;
+    struct condition *conditions; /* those of the tree, from left to right */
     size_t count;
 };
 
-/* Reads a string in the text form, or a list. An absent value, null, an empty list and blank text
- * are no condition. The result lives in the arena, and does not point into the input. An error
- * begins with "at character N" (from 1) or "at index N" (from 0) if one place is at fault, and
- * never quotes the input. */
+/* Reads a string in the text form, a list or an object. An absent value, null, an empty list and
+ * blank text are no condition. The result lives in the arena, and does not point into the input. An
+ * error begins with "at character N" (from 1) or "at index N" (from 0) if one place of a text or a
+ * list is at fault, and never quotes a value of the input. */
 MUST_CHECK bool where_parse(struct json_value value, struct arena *arena, struct where *out,
                             struct err *err);
 MUST_CHECK bool where_parse_text(struct slice text, struct arena *arena, struct where *out,

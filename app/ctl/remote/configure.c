@@ -100,9 +100,9 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
         setting_write_sources(out, text);
         return;
     }
-    bool is_list_of_conditions =
-        strcmp(answer_text(arena, entry, "name"), "where") == 0 && *text == '[';
-    if (is_list_of_conditions)
+    bool is_json_condition =
+        strcmp(answer_text(arena, entry, "name"), "where") == 0 && (*text == '[' || *text == '{');
+    if (is_json_condition)
         type = "conditions";
     else if (strcmp(type, "string") == 0 && *text != '"')
         typing_check_name(answer_text(arena, entry, "name"), text);

@@ -5,11 +5,11 @@
 --                 place or under another name than the option where. `where` is the text as it
 --                 would be stored, or null if the condition is invalid.
 --             p_strict  the request has Prefer: handling=strict
--- Returns:    as configure_v2
+-- Returns:    as configure_v2, with the additions of configure_catching_up_v1
 -- Raises:     SQLSTATE 22R05 if the queue is a reader, and does not have a stray as its condition
 --             or as that of a source. With p_strict, 22I01 if an option was ignored.
 -- Algorithm:  only the result shows whether the queue is a reader, and what was ignored.
--- Tables, Locks: those of configure_v2
+-- Tables, Locks: those of the two functions
 create or replace function queen.guarded_configure_v1(
     p_queue text,
     p_body jsonb,
@@ -59,5 +59,6 @@ begin
             message = 'Prefer: handling=strict makes this warning an error, and nothing was '
                 || 'changed: ' || v_lost;
     end if;
+    answer := queen.configure_catching_up_v1(answer);
 end
 $$;

@@ -21,7 +21,7 @@ declare
         'are still in the dedup window of %1$s.';
     c_compare constant text :=
         'If you expect messages, compare the condition with those of the source: a missing field '
-        'never matches, and 5 differs from ''5''. ';
+        'matches only with not, and 5 differs from ''5''. ';
     v_is_empty boolean := false;
     v_link record;
     v_group text;

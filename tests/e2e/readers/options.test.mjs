@@ -63,7 +63,7 @@ describe('the options of a reading queue', () => {
             [{ from: [{ queue: source, Where: 'data = 1' }] }, 'bad_source', /"Where" is unknown/],
             [{ from: reader }, 'route_loop', /itself/],
             [{ from: Array.from({ length: 17 }, (_, i) => `s${i}`) }, 'too_many_sources', /16/],
-            [{ from: source, where: 'data.a = 1 or data.b = 2' }, 'bad_where', /where: at character 12/],
+            [{ from: source, where: 'data.a = 1 xor data.b = 2' }, 'bad_where', /where: at character 12/],
             [{ from: [{ queue: source, where: [['data', '~', 1]] }] }, 'bad_where', /from\[0\]: where: at index 0/],
             [{ from: source, where: 7 }, 'bad_where', /where/],
             [{ where: 'data = 1' }, 'bad_where', /needs from/],

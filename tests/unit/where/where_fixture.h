@@ -47,6 +47,18 @@ static inline struct where parse_valid(const char *input, struct arena *arena)
     return where;
 }
 
+static inline void assert_refused(const char *input, const char *start)
+{
+    struct arena arena = {0};
+    struct where where;
+    struct err err;
+    if (parse(input, &arena, &where, &err))
+        fail_msg("accepted: %s", input);
+    if (strncmp(err.text, start, strlen(start)) != 0)
+        fail_msg("%s: %s", input, err.text);
+    arena_free(&arena);
+}
+
 static inline const char *written(const struct where *where, struct arena *arena)
 {
     struct buf out = {0};

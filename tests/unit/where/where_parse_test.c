@@ -44,25 +44,12 @@ static void writes_one_text_form(void **state)
     arena_free(&arena);
 }
 
-static void assert_refused(const char *input, const char *start)
-{
-    struct arena arena = {0};
-    struct where where;
-    struct err err;
-    if (parse(input, &arena, &where, &err))
-        fail_msg("accepted: %s", input);
-    if (strncmp(err.text, start, strlen(start)) != 0)
-        fail_msg("%s: %s", input, err.text);
-    arena_free(&arena);
-}
-
 static void names_the_place_and_cause_in_text(void **state)
 {
     static const char *const cases[][2] = {
         {"amount > 5", "at character 1: expected a field"},
         {"\x1b[2J", "at character 1: expected a field"},
         {"data = 1 and", "at character 13: expected a field"},
-        {"(data = 1)", "at character 1: expected a field"},
         {"queue.a exists", "at character 7: queue is text and has no path"},
         {"headers exists", "at character 1: headers needs a name"},
         {"headers.'a b' exists", "at character 9: headers: a name must be 1 to 64 characters"},
@@ -77,17 +64,14 @@ static void names_the_place_and_cause_in_text(void **state)
         {"data = word", "at character 8: expected a value"},
         {"data = 05", "at character 8: expected a value"},
         {"data = .5", "at character 8: expected a value"},
-        {"data = [1]", "at character 8: expected a value"},
-        {"data = {}", "at character 8: = needs a string, a number, a boolean or null, found obj"},
+        {"data = {}", "at character 8: = needs a string, a number, a boolean, null or an array"},
         {"data = 'a''", "at character 8: the closing quote is missing"},
         {"data = 'a\\", "at character 8: the closing quote is missing"},
         {"data = '\xff'", "at character 8: a lone surrogate or invalid UTF-8"},
         {"\"data = '\\ud800'\"", "at character 8: a lone surrogate"},
         {"\"data = '\\u0000'\"", "at character 8: the character NUL"},
-        {"data = 1 or data = 2", "at character 10: 'or' is not supported"},
         {"data exists true", "at character 13: expected 'and'"},
         {"data in 1", "at character 9: in needs a list"},
-        {"data in ()", "at character 10: in needs at least one value"},
         {"data in (1,)", "at character 12: expected a value"},
         {"data in (1]", "at character 11: expected ',' or ')'"},
         {"data prefix 5", "at character 13: prefix needs a string, found number"},
@@ -104,7 +88,7 @@ static void names_the_place_and_cause_in_text(void **state)
 static void names_the_place_and_cause_in_a_list(void **state)
 {
     static const char *const cases[][2] = {
-        {"{}", "expected text or a list of conditions, found object"},
+        {"{}", "field must be a string, found nothing"},
         {"[\"data\",\"=\",1]", "at index 0: expected {field, op, value} or [field, op, value]"},
         {"[[\"data\",\"exists\"],[]]", "at index 1: field must be a string, found nothing"},
         {"[{\"field\":\"data\"}]", "at index 0: op must be a string, found nothing"},
@@ -112,11 +96,9 @@ static void names_the_place_and_cause_in_a_list(void **state)
         {"[[\"data\",\"~\",1]]", "at index 0: expected an operator"},
         {"[[\"\",\"exists\"]]", "at index 0: expected a field"},
         {"[[\"data.\",\"exists\"]]", "at index 0: a step of the path is empty"},
-        {"[[\"data\",\"=\"]]", "at index 0: = needs a string, a number, a boolean or null"},
-        {"[[\"data\",\"!=\",[1]]]", "at index 0: != needs a string, a number, a boolean or null"},
+        {"[[\"data\",\"=\"]]", "at index 0: = needs a string, a number, a boolean, null or an"},
         {"[[\"data\",\"exists\",false]]", "at index 0: exists takes no value"},
         {"[[\"data\",\"in\",1]]", "at index 0: in needs a list, found number"},
-        {"[[\"data\",\"in\",[]]]", "at index 0: in needs at least one value"},
         {"[[\"data\",\"in\",[1,{}]]]", "at index 0: value[1]: in needs a string"},
         {"[[\"data\",\"=\",\"\\u0000\"]]", "at index 0: the character NUL"},
         {"[[\"data.\\u0000\",\"exists\"]]", "at index 0: the character NUL"},
