@@ -30,6 +30,7 @@ const PAGES = {
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
+    'docs/recipes/snapshots.md': { sh: 4, text: 4 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
     'docs/recipes/streams.md': { sh: 2, text: 1 },
     'docs/recipes/testing.md': { sh: 4, text: 1 }, // The last block needs a container engine.
@@ -188,7 +189,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     };
     /* The lines that a recipe may write to standard error. */
     const NOTES = { erasing: [/^To erase permanently/, /^Backups and copies/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
-    const WITH_OWN_TEST = ['README', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'snapshots', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -197,6 +198,11 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
                 await EFFECTS[name]?.();
             });
         }
+    });
+
+    it('the recipe snapshots, twice', (t) => {
+        const blocks = recipeOf('snapshots');
+        return assertOutputs(t, [{ text: `cd '${checkout}/docs'\n`, output: '' }, ...blocks, ...blocks], instance.url);
     });
 
     it('the recipe sql-outbox, under a role with only the listed grants', async () => {
