@@ -100,7 +100,8 @@ static int resources_command(const struct settings *settings, int argc, char **a
 }
 
 static const struct command commands[] = {
-    {TASK_DIAGNOSE, "queues", "[--search TEXT] [--sort name|pending|bytes] [--limit N] [--offset N]",
+    {TASK_DIAGNOSE, "queues",
+     "[--search TEXT] [--sort name|pending|bytes] [--limit N] [--offset N]",
      "List the queues with their backlog and size.", remote_command},
     {TASK_DIAGNOSE, "lag", "[QUEUE] [--group GROUP] [--watch] [--interval SECONDS]",
      "Show how far each consumer group is behind.\n"

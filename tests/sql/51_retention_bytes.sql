@@ -32,6 +32,12 @@ select is(pg_temp.kept('keep'), 'ee hh jj', 'until a push takes the place of a s
 select pg_temp.configure('keep', '{"retentionKeepLast": 0, "retentionBytes": 4}'), pg_temp.retain() \g /dev/null
 select is(pg_temp.kept('keep'), 'hh jj', 'or the number is lowered');
 
+\o /dev/null
+select pg_temp.fill('lowered', 'p:aa q:bb q:cc q:dd'), pg_temp.configure('lowered', '{"retentionKeepLast": 1}'), pg_temp.limit_to('lowered', 6), pg_temp.retain();
+select pg_temp.configure('lowered', '{"retentionKeepLast": 0, "retentionBytes": 4}'), queen.log_retention_size_v1(100, 1000), pg_temp.retain();
+\o
+select is(pg_temp.kept('lowered'), 'cc dd', 'newer messages do not go in place of one that is no longer spared');
+
 -- Steps of two partitions and three segments see only a part of the queue.
 \o /dev/null
 select pg_temp.push('steps', 'p' || (n * n / 7) % 5, array[n::text]) from generate_series(100, 399) as n;

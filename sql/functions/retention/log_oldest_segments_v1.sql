@@ -5,8 +5,8 @@
 -- Returns:    a row for each segment, oldest first. end_offset is NULL for a partition that has
 --             nothing more to give, because retentionKeepLast spares its next segment.
 -- Algorithm:  it merges the partitions at the front of retention's list. v_times is sorted, and
---             has the time of each one's next segment. So it reads only the segments that it
---             returns, and the successor of each.
+--             has the time of each one's next segment. So beyond their first segments, it
+--             reads only those that it returns, and the successor of each.
 -- Tables:     log_catalog, log_partitions, log_segments (read)
 -- Locks:      none
 create or replace function queen.log_oldest_segments_v1(
@@ -24,16 +24,24 @@ declare
     v_segment record;
     v_place int;
 begin
-    select array_agg(front.id), array_agg(front.oldest_live_at), array_agg(0::bigint)
-    into v_ids, v_times, v_offsets
+    -- After a step back of the clock, the list can have an earlier time than the segment.
+    select array_agg(front.id order by head.created_at, front.id),
+           array_agg(head.created_at order by head.created_at, front.id),
+           array_agg(0::bigint),
+           case
+               when count(*) < p_max_partitions then 'infinity'
+               else greatest(max(front.oldest_live_at), min(head.created_at))
+           end
+    into v_ids, v_times, v_offsets, v_unlisted_from
     from (
         select catalog.id, catalog.oldest_live_at
         from queen.log_catalog catalog
         where catalog.queue_id = p_queue.id and catalog.oldest_live_at is not null
         order by catalog.oldest_live_at
         limit p_max_partitions
-    ) as front;
-    v_unlisted_from := coalesce(v_times[p_max_partitions], 'infinity');
+    ) as front
+    left join lateral queen.log_head_v1(front.id, 0) as stored on true
+    cross join coalesce(stored.created_at, front.oldest_live_at) as head (created_at);
 
     for taken in 1 .. p_max_segments loop
         exit when v_missing <= 0 or (v_times[1] <= v_unlisted_from) is not true;

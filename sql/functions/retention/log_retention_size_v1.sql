@@ -4,8 +4,9 @@
 -- Returns:    above 0 if it has deleted or spared anything, or has more to count
 -- Algorithm:  a queue that is within its limit and has not changed costs a few index probes.
 --             Chance orders the others, so that a step which runs out of time starves none.
---             A queue that is being cleared waits for its cleanup.
--- Tables:     queues, log_catalog, log_recounts (read), queue_bytes (insert), those of
+--             A queue that is being cleared waits for its cleanup. One whose retentionKeepLast was
+--             lowered waits for log_spared_return_v1, because its oldest segments are off the list.
+-- Tables:     queues, log_spared, log_recounts (read), queue_bytes (insert), those of
 --             queue_bytes_count_v1, queue_bytes_forget_v1 and log_size_cut_v1
 -- Locks, in order: that of queue_bytes_turn_v1, or those of log_size_cut_v1; the caller has the
 --             turn (age_limits_turn_v1)
@@ -98,6 +99,12 @@ begin
         v_total := v_total + v_counted.has_more::int;
         if v_counted.least_bytes > (v_due.queue).retention_bytes
             and (v_due.queue).cleared_before is null
+            and not exists (
+                select
+                from queen.log_spared spared
+                where spared.queue_id = (v_due.queue).id
+                  and spared.keep_last > coalesce((v_due.queue).retention_keep_last, 0)
+            )
         then
             select v_ids || array_agg(oldest.partition_id), v_ends || array_agg(oldest.end_offset)
             into v_ids, v_ends

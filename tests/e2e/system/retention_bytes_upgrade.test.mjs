@@ -12,14 +12,13 @@ const skip = skipUnlessBuilt(RELEASE, 'the test of retentionBytes during an upgr
 it('a host of 1.1.0 stores retentionBytes, keeps it in a replace, and its keeper enforces it', { skip, timeout: 600000 }, async (t) => {
     const release = await importRelease(RELEASE);
     const current = await startInstance({ workers: 1, env: { RETENTION_INTERVAL: '86400000' } });
-    let old;
+    const instances = [current];
     t.after(async () => {
-        old?.close();
-        await old?.instance.stop();
-        await current.stop();
+        for (const instance of instances) await instance.stop();
     });
     const QUEEN_DATABASE_URL = `host=${current.runDir}/postgres user=queen dbname=queen`;
-    old = new Queen(await release.startInstance({ workers: 1, env: { RETENTION_INTERVAL: '200', QUEEN_ACK_REGISTRY_MB: '8', QUEEN_BUILD_DIR: '', QUEEN_DATABASE_URL } }));
+    const old = new Queen(await release.startInstance({ workers: 1, env: { RETENTION_INTERVAL: '200', QUEEN_ACK_REGISTRY_MB: '8', QUEEN_BUILD_DIR: '', QUEEN_DATABASE_URL } }));
+    instances.unshift(old.instance);
 
     const queue = unique();
     await old.configure(queue, { retentionEnabled: true, retentionBytes: 5e9 });
@@ -29,4 +28,5 @@ it('a host of 1.1.0 stores retentionBytes, keeps it in a replace, and its keeper
     await old.configure(queue, { retentionBytes: 1, retentionKeepLast: 1 });
     await until(async () => await segmentCount(current, queue) === 1, 'the old keeper has deleted two messages');
     await old.take(queue, ['c']);
+    old.close();
 });

@@ -9,12 +9,10 @@ export const sizedSegments = (instance, partitionIds) => rowsOf(instance, `
 
 /** Runs a round of the size limits, as if a second had passed since the last. */
 export async function enforceSizes(instance) {
-    const withTurn = (sql) => instance.psql(`do $$ begin perform pg_advisory_lock(hashtextextended('queen.log_retention_expired', 42)); end $$;
-        ${sql};
-        do $$ begin perform pg_advisory_unlock_all(); end $$`);
-    await withTurn(`update queen.queue_bytes set pass_at = pass_at - interval '1 second' where now() - pass_at between '0' and '1 second'`);
+    const withTurn = (sql) => instance.psql(`do $$ begin perform pg_advisory_xact_lock(hashtextextended('queen.log_retention_expired', 42)); end $$; ${sql}`);
+    await withTurn(`update queen.queue_bytes set pass_at = pass_at - interval '1 second' where pass_at between clock_timestamp() - interval '1 second' and clock_timestamp()`);
     for (let step = 0; step < 1000; step++) {
-        if (await withTurn('select queen.log_retention_size_v1(100, 1000)') === '0') return;
+        if (await withTurn('select queen.log_spared_return_v1(100) + queen.log_retention_size_v1(100, 1000)') === '0') return;
     }
     throw new Error('the round of retentionBytes finds no end');
 }
