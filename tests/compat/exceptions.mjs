@@ -270,8 +270,8 @@ const ADDITIONS = [
         corrects: "There was no option retentionBytes. The test compares the list with its release's manual.",
     })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', - 'retentionBytes', 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... […] - retentionBytes: { […] retentionEnabled: { type: 'boolean' […]"
+        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', + 'retentionEnabled', - 'retentionBytes', - 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
+        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'object' }, + retentionEnabled: { + type: 'boolean' - retentionBytes: { […] "
             + "- retentionKeepLast: { - maximum: 2147483647, - minimum: 0, - type: 'integer' […] type: 'integer' } }"],
     ].map(([test, error]) => ({
         releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'docs/queue_options', test, error,

@@ -3,6 +3,9 @@
 \ir retention_bytes.psql
 select no_plan();
 
+-- Every step ends after one partition, whichever has the lowest id.
+create or replace function queen.upkeep_until_v1(p_started timestamptz, p_found timestamptz) returns timestamptz language sql as $$ select p_started - interval '1 hour' $$;
+
 create function pg_temp.kept(p_queue text) returns text language sql as $$
     select coalesce(string_agg(convert_from(s.blob, 'UTF8'), ' ' order by s.created_at, s.blob), '')
     from queen.queues q join queen.log_catalog k on k.queue_id = q.id join queen.log_segments s on s.partition_id = k.id where q.name = p_queue $$;

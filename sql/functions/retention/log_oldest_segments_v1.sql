@@ -69,6 +69,9 @@ begin
               and queen.log_spared_until_v1(
                   segment.end_offset, part.last_offset, p_queue.retention_keep_last) is not null
         );
+        -- One that frees more than is missing gets a step of its own. Deleted before the older
+        -- ones, it would make room for them to stay.
+        exit when v_segment.bytes > v_missing and v_missing < p_bytes;
         end_offset := v_segment.end_offset;
         return next;
         v_missing := v_missing - coalesce(v_segment.bytes, 0);
