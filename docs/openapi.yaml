@@ -230,8 +230,7 @@ tags:
       `maxSize` limits the queue's `pending` count, which includes leased messages. A refusal has `Retry-After: 1`.
       PostgreSQL checks the size in the transaction that stores the messages, so the limit holds for any number of producers, workers and hosts.
       An ack frees space at once, unless the queue has a backlog in 250 or more partitions, or 1,000 or more open jobs.
-      Such a queue may refuse for another 0.1 s per 1,000 of those partitions, and 5 ms per 1,000 open jobs.
-      If it has been full with nothing consumed, that time grows up to tenfold, but not beyond 5 s.
+      Such a queue may refuse for another 0.2 s per 1,000 of those partitions, up to a second, or for 5 ms per 1,000 open jobs.
       A request that lacks room only because of earlier ones waits for them, because they may be duplicates.
 
       | Writer | When the queue is full |

@@ -439,7 +439,7 @@ create table queen.queue_sizes (
     counted_at timestamptz not null,    -- when this row was written
     shared_until timestamptz not null,  -- until then it may refuse a push without a new count
     expires_at timestamptz,
-    full_since timestamptz,             -- since when every count has refused, and found nothing consumed
+    limited_at timestamptz,             -- when maxSize was turned on, while a write from before may be under way
     unseen xid8[],                      -- transactions whose additions it lacks
     unseen_from xid8,                   -- it also lacks those of this one and all later ones; NULL = the count is void
     primary key (queue_id, counted_at)

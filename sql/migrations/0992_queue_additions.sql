@@ -1,7 +1,7 @@
 -- schema.sql describes what is new.
 alter table queen.queue_sizes
     add column expires_at timestamptz,
-    add column full_since timestamptz,
+    add column limited_at timestamptz,
     add column unseen xid8[],
     add column unseen_from xid8;
 

@@ -36,6 +36,15 @@ select is(pg_temp.bound('q'), 8, 'a replay counts, which does not know the limit
 update queen.queue_sizes set unseen_from = '9000000000', unseen = '{}';
 select pg_temp.push('q', 'p', '{i}') \g /dev/null
 select is(pg_temp.bound('q'), 9, 'a count from another cluster is not continued');
+select pg_temp.limit_to('small', 5), pg_temp.push('small', 'p', '{a}'), pg_temp.recount('small') \g /dev/null
+update queen.queue_sizes set unseen_from = (pg_current_xact_id()::text::bigint + 1000000)::text::xid8 where queue_id = pg_temp.id('small');
+select queen.queue_size_v1(pg_temp.id('small'), 4, true) \g /dev/null
+select is_empty($$select from queen.queue_sizes where unseen_from > pg_current_xact_id() and queue_id = pg_temp.id('small')$$,
+                'a small queue replaces it too, before this cluster reaches its transaction ids');
+insert into queen.queue_additions values (pg_temp.id('small'), '5', 1);
+update queen.queue_sizes set expires_at = now() where queue_id = pg_temp.id('small');
+select pg_temp.bound('small') \g /dev/null
+select is_empty($$select from queen.queue_additions where writer = '5'$$, 'an addition that it hid goes when the count expires');
 update queen.queue_sizes set pending = 0, pushed = 0, expires_at = null, unseen_from = null, unseen = null;
 select is(pg_temp.bound('q'), 9, 'nor is one of 1.1.0');
 
@@ -45,12 +54,60 @@ select pg_temp.limit_to('q', 100) \g /dev/null
 select cmp_ok((select max(expires_at - counted_at) from queen.queue_sizes), '=', '1 second', 'a new limit gets counts that expire soon');
 select is(pg_temp.bound('q'), 10, 'which include what was pushed without a limit');
 
+create function pg_temp.second_passes() returns void language sql as $$
+    update queen.queue_sizes set expires_at = expires_at - interval '1 second' $$;
+select pg_temp.push('late', 'p', '{a}') \g /dev/null
+select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select pg_temp.push('late', 'p', '{b,c}')$$) \g /dev/null
+select pg_temp.limit_to('late', 100) \g /dev/null
+select pg_temp.second_passes(), pg_temp.bound('late') \g /dev/null
+select pg_temp.second_passes(), pg_temp.bound('late') \g /dev/null
+select pg_temp.do('a', 'commit'), pg_temp.second_passes() \g /dev/null
+select is(pg_temp.bound('late'), 3, 'and a slow write that began without the limit');
+select cmp_ok(expires_at - counted_at, '>', '59 minutes', 'after which a count lasts') from queen.queue_size_stored_v1(pg_temp.id('late'));
+
 select queen.label_subscribe_v1('walk', '', 'away', 'all', '') \g /dev/null
 select pg_temp.limit_to('walk.ack', 100) \g /dev/null
 select pg_temp.push('walk.ack', 'p', '{a,b,c}'), pg_temp.pop('walk.ack', 'w', p_auto => true) \g /dev/null
 select is(pg_temp.bound('walk.ack'), 0, 'an absent group does not count');
 select pg_temp.ack('walk.ack', '', 'a:completed', 'away') \g /dev/null
 select is(pg_temp.bound('walk.ack'), 2, 'until it acks');
+
+-- A present group has consumed three messages, and the stored count is 0.
+create function pg_temp.consume(p_queue text, p_partition text default 'p') returns int language plpgsql as $$
+begin
+    perform pg_temp.push(p_queue, p_partition, '{a,b,c}');
+    perform pg_temp.pop(p_queue, 'w', p_auto => true, p_mode => 'all');
+    return pg_temp.recount(p_queue);
+end $$;
+create function pg_temp.holds(p_queue text, p_size int, p_what text) returns text language sql as $$
+    select is(array[pg_temp.bound(p_queue), pg_temp.recount(p_queue)], array[p_size, p_size], p_what) $$;
+select pg_temp.limit_to('walk.' || name, 100) from unnest('{letter,stream,clear}'::text[]) as name \g /dev/null
+select pg_temp.configure('walk.nack', '{"profile": "jobs", "maxSize": 100}'), queen.job_partition_name_v1() as jobs \gset
+
+select pg_temp.consume('walk.nack', :'jobs') \g /dev/null
+select queen.log_cursors_ensure_v1(array[pg_temp.pid('walk.nack', :'jobs')], '{away}') \g /dev/null
+select pg_temp.recount('walk.nack') \g /dev/null
+select from queen.job_ack_v1(pg_temp.pid('walk.nack', :'jobs'), 'away', '', '{0}', pg_temp.hashes('{a}'), '{failed}', null, null) \g /dev/null
+select pg_temp.holds('walk.nack', 3, 'or fails a job without a lease');
+
+select pg_temp.consume('walk.letter') \g /dev/null
+select queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('walk.letter'), 0, gen_random_uuid(), 'a', 'a', now(), 'broken', 'away', null) \g /dev/null
+select pg_temp.holds('walk.letter', 2, 'or gets a dead letter');
+
+insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 'walk.stream', '');
+select pg_temp.consume('walk.stream') \g /dev/null
+select queen.log_retention_cut_v1(pg_temp.pid('walk.stream'), 'infinity', null, 9) \g /dev/null
+select queen.streams_claim_v1(id, 'away', to_jsonb(array[pg_temp.pid('walk.stream')]), 'claim', 60) from queen.stream_queries \g /dev/null
+select pg_temp.push('walk.stream', 'p', '{d,e}'), pg_temp.pop('walk.stream', 'w', p_auto => true), pg_temp.recount('walk.stream') \g /dev/null
+select queen.streams_ack_v1(pg_temp.pid('walk.stream'), 'away', 'claim', true, 1, true) \g /dev/null
+select pg_temp.holds('walk.stream', 2, 'or acks what a stream has claimed');
+
+select pg_temp.push('walk.clear', 'other', '{x}'), pg_temp.push('walk.clear', 'p', '{y}'), pg_temp.pop('walk.clear', 'w', 9, 9, p_auto => true, p_mode => 'all') \g /dev/null
+select queen.log_cursors_ensure_v1(array[pg_temp.pid('walk.clear')], '{away}'), queen.group_seek_v2('away', 'walk.clear', 'other', true, null) \g /dev/null
+select queen.queue_clear_v2('walk.clear', '', '', null, p_small => 0) \g /dev/null
+select pg_temp.consume('walk.clear') \g /dev/null
+select queen.log_clear_v1(array[pg_temp.pid('walk.clear')], false, 100) \g /dev/null
+select pg_temp.holds('walk.clear', 3, 'or a large clear reaches its cursor after a seek');
 
 create function pg_temp.act(p_queue text, p_step int) returns text language plpgsql as $$
 declare

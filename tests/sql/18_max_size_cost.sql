@@ -34,7 +34,7 @@ create function pg_temp.timer(p_queue text) returns void language sql as $$
     select from queen.log_timers_store_v1(array[p_queue], '{p1003}', '{1}', array[uuid_send(gen_random_uuid())], '{x}') $$;
 create function pg_temp.pass(p_time interval) returns void language sql as $$
     update queen.queue_sizes set counted_at = counted_at - p_time, shared_until = shared_until - p_time,
-                                 expires_at = expires_at - p_time, full_since = full_since - p_time $$;
+                                 expires_at = expires_at - p_time $$;
 -- How long the last count refuses, if it was stored a moment after it was made.
 create function pg_temp.refuses_ms(p_queue text) returns numeric language sql as $$
     select extract(epoch from shared_until - counted_at) * 1000 from queen.queue_size_stored_v1(pg_temp.id(p_queue)) $$;
@@ -73,10 +73,10 @@ select is(queen.queue_size_v1(pg_temp.id('source.250'), 100000), 250 + 7 + 100::
 select pg_temp.limit_to(queue, size) from cases \g /dev/null
 update queen.queue_sizes set shared_until = '-infinity';
 select ok(bool_and(pg_temp.refused(queue)), 'the first refusal counts') from cases;
-select cmp_ok(pg_temp.refuses_ms('groups.1000'), '<=', 101.0, 'that count refuses for a tenth of a second');
+select cmp_ok(pg_temp.refuses_ms('groups.1000'), '<=', 201.0, 'that count refuses for a fifth of a second');
 select pg_temp.pass('1 minute') \g /dev/null
 select ok(pg_temp.refused('groups.1000'), 'a later count finds nothing consumed');
-select ok(pg_temp.refuses_ms('groups.1000') between 102 and 1010, 'and refuses for longer');
+select cmp_ok(pg_temp.refuses_ms('groups.1000'), '<=', 201.0, 'and refuses no longer');
 update queen.queue_sizes set shared_until = 'infinity';
 select pg_temp.is_flat('a refused look', 'select pg_temp.refused($1)', kind) from kinds;
 select pg_temp.is_flat('a refused request', 'select not pg_temp.whole($1)', kind) from kinds;

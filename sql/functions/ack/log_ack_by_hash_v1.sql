@@ -79,8 +79,7 @@ begin
         return queen.ack_refusal_v1('consumer not found', p_partition_id, p_group, p_worker);
     end if;
     if p_worker = '' and v_row.batch_end is null and v_row.total_consumed = 0 then
-        -- An ack without any pop: if the group is absent, it counts here from now on.
-        perform queen.queue_size_forget_v1(k.queue_id) from queen.log_catalog_v1(p_partition_id) as k;
+        perform queen.queue_size_forget_absent_v1(p_partition_id, p_group);
     end if;
     if queen.lease_is_retry_v1(v_row) or v_row.released_signal = 'job' then
         v_result := queen.ack_retry_v1(v_row, p_worker, p_hashes, p_statuses, p_restores, p_errors);

@@ -6,7 +6,8 @@
 --             before it too. They get the rows of jobs that were given back unstarted, and keep
 --             their order. A job that is more than c_reach ahead gets no row.
 -- Tables:     log_jobs (insert), log_consumers (update), log_groups, log_segments (read), those of
---             job_position_v1, log_txns_between_v1, jobs_front_v1 and job_cursor_settle_v1
+--             job_position_v1, log_txns_between_v1, jobs_front_v1, job_cursor_settle_v1 and
+--             queue_size_forget_absent_v1
 -- Locks:      the caller holds the cursor
 create or replace function queen.job_nack_open_v1(
     p_queue queen.queues,
@@ -66,6 +67,9 @@ begin
     get diagnostics v_opened = row_count;
 
     -- Move the cursor past them.
+    if p_cursor.total_consumed = 0 then
+        perform queen.queue_size_forget_absent_v1(c_id, p_cursor.consumer_group);
+    end if;
     update queen.log_consumers as cursor
     set committed = v_upto,
         total_consumed = cursor.total_consumed + v_opened,

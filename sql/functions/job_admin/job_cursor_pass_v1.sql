@@ -1,7 +1,8 @@
 -- job_cursor_pass_v1: moves a job cursor up to an offset, if every job on the way has a row. No pop
 -- then has to pass them one by one.
 --
--- Tables:     log_consumers (update), log_jobs, those of job_position_v1 (read)
+-- Tables:     log_consumers (update), log_jobs, those of job_position_v1 (read), those of
+--             queue_size_forget_absent_v1
 -- Locks:      the caller holds the cursor
 create or replace function queen.job_cursor_pass_v1(
     p_group queen.log_groups, p_partition_id uuid, p_upto bigint
@@ -22,6 +23,7 @@ begin
               and j."offset" between v_at.committed + 1 and p_upto
         )
     then
+        perform queen.queue_size_forget_absent_v1(p_partition_id, p_group.consumer_group);
         v_change := nextval('queen.log_cursor_changes');
         update queen.log_consumers c
         set committed = p_upto,

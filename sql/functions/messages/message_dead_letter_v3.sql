@@ -18,7 +18,8 @@
 --             is the next, and the queue mode is registered, as a first pop does. Where only named
 --             groups consume, it is not: a cursor that nobody moves would keep everything pending.
 -- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures
---             (insert); those of log_group_register_v1, job_dead_letter_v1 and job_leases_expire_v1
+--             (insert); those of log_group_register_v1, job_dead_letter_v1, job_leases_expire_v1
+--             and queue_size_forget_absent_v1
 -- Locks, in order: those of log_group_register_v1 and log_cursors_ensure_v1, when they are needed;
 --             the group's log_consumers row FOR UPDATE; its rows of log_jobs
 create or replace function queen.message_dead_letter_v3(
@@ -153,6 +154,7 @@ begin
         v_cursor, p_off, p_error, v_cursor.batch_retry_count, p_message_id, p_txn, p_payload, p_id,
         p_created_at,
         case when v_cursor.attempt_offset = p_off then v_cursor.attempt_count else 0 end);
+    perform queen.queue_size_forget_absent_v1(p_partition_id, p_group);
     update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, expiries)

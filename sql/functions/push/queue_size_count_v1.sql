@@ -1,7 +1,7 @@
 -- queue_size_count_v1: counts the messages to which maxSize applies.
 --
--- Returns:    shared_for  how long this count may refuse pushes: about ten times as long as it
---                 takes. It is zero for a small queue, which is counted before every refusal.
+-- Returns:    shared_for  how long this count may refuse pushes: many times as long as it takes.
+--                 It is zero for a small queue, which is counted before every refusal.
 -- Algorithm:  partitions that were consumed a moment ago are still listed, but make no queue large.
 -- Tables:     those of queue_listed_size_v2, queue_load_v1 and log_listed_v1 (read)
 -- Locks:      none
@@ -32,7 +32,9 @@ begin
     pending := coalesce(pending, 0);
     shared_for := case
         when v_partitions >= c_many_partitions or v_open >= c_many_open
-            then v_partitions * interval '100 microseconds' + v_open * interval '5 microseconds'
+            then greatest(
+                least(v_partitions * interval '200 microseconds', interval '1 second'),
+                v_open * interval '5 microseconds')
         else interval '0'
     end;
 end

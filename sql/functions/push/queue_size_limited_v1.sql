@@ -2,6 +2,7 @@
 --
 -- Algorithm:  a write that is under way records no addition, and the first count may not see it.
 --             So the counts of the next second expire at its end, before a configure call answers.
+--             queue_size_v1 repeats that until all such writes have ended.
 --             A queue that this transaction has created has no such write.
 -- Tables:     queue_sizes (delete, insert)
 -- Locks:      those rows
@@ -16,8 +17,9 @@ begin
         return null;
     end if;
     delete from queen.queue_sizes where queue_sizes.queue_id = new.id;
-    insert into queen.queue_sizes (queue_id, pending, pushed, counted_at, shared_until, expires_at)
-    select new.id, 0, 0, c_now, c_now, c_now + interval '1 second'
+    insert into queen.queue_sizes (
+        queue_id, pending, pushed, counted_at, shared_until, expires_at, limited_at)
+    select new.id, 0, 0, c_now, c_now, c_now + interval '1 second', c_now
     where new.created_at <> now();
     return null;
 end

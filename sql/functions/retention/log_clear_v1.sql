@@ -8,8 +8,8 @@
 -- Algorithm:  the cursors move first, and their rows go; then segments go, and log_start moves
 --             behind them. The hash rows stay until their time: a push that is repeated is still a
 --             duplicate.
--- Tables:     those of job_letters_seek_v1, log_cursors_clear_v1, jobs_delete_v1 and
---             log_segments_delete_v1
+-- Tables:     those of job_letters_seek_v1, log_cursors_clear_v1, jobs_delete_v1,
+--             queue_size_forget_absent_v1 and log_segments_delete_v1
 -- Locks:      log_consumers FOR UPDATE ascending by (partition_id, consumer_group), then their rows
 --             of log_jobs
 create or replace function queen.log_clear_v1(
@@ -43,6 +43,9 @@ begin
         where g.queue_id = p.queue_id and u.upto is not null;
     end if;
     perform queen.log_cursors_clear_v1(v_ids, v_groups, p_all);
+    perform queen.queue_size_forget_absent_v1(moved.id, moved.name)
+    from unnest(v_ids, v_groups) as moved (id, name)
+    where not p_all; -- otherwise nothing is left behind these cursors
     perform queen.jobs_delete_v1(
         c.group_id, p.id, 0, case when p_all then 9223372036854775807 else u.upto end, p_all)
     from unnest(p_partition_ids, c_uptos) as u (id, upto),

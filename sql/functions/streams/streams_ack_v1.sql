@@ -8,7 +8,7 @@
 --                        lease: all that its message stands for), the lease stays
 -- Returns:    error (NULL = done), count (messages committed), released
 -- Algorithm:  a job or a retry is a batch of one message, whose lease ends with it.
--- Tables:     log_consumers (update), log_segments (read), those of job_ack_v1
+-- Tables:     log_consumers (update), log_segments (read), those of job_ack_v1 and queue_size_forget_absent_v1
 -- Locks:      the log_consumers row FOR UPDATE, those of job_ack_v1
 create or replace function queen.streams_ack_v1(p_partition_id uuid, p_group text, p_lease text, p_ok boolean,
                                                 p_count int, p_release boolean,
@@ -49,6 +49,9 @@ begin
     if v_row.batch_end is null then
         error := 'no leased batch';
         return;
+    end if;
+    if v_row.total_consumed = 0 and v_row.batch_end = v_row.committed then -- a claim, not a pop
+        perform queen.queue_size_forget_absent_v1(p_partition_id, p_group);
     end if;
 
     if p_ok and not p_release then
