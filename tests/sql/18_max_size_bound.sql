@@ -113,8 +113,9 @@ create function pg_temp.act(p_queue text, p_step int) returns text language plpg
 declare
     c_is_jobs constant boolean := p_queue like '%jobs';
     c_partition constant text := case when c_is_jobs then queen.job_partition_name_v1() else 'p' || floor(random() * 5) end;
-    c_group constant text := ('{g0,g1,away}'::text[])[1 + floor(random() * 3)];
-    c_dice constant int := floor(random() * 100);
+    c_is_opening constant boolean := p_step <= 6; -- pushes and pops in turn, whatever this version's random() gives
+    c_group constant text := case when c_is_opening then 'g0' else ('{g0,g1,away}'::text[])[1 + floor(random() * 3)] end;
+    c_dice constant int := case when c_is_opening then 40 * ((p_step + 1) % 2) else floor(random() * 100) end;
 begin
     case
     when c_dice < 25 then perform pg_temp.push(p_queue, c_partition, array['a' || p_step, 'b' || p_step]);

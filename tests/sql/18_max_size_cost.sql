@@ -66,6 +66,18 @@ select $$select pg_temp.known('groups.250')$$ from generate_series(1, 30) \gexec
 select $$select pg_temp.timer('source.250')$$ from generate_series(1, 100) \gexec
 \o
 select cmp_ok(count(*), '<=', 8::bigint, 'pushes sum the additions') from queen.queue_additions where queue_id = pg_temp.id('groups.250');
+vacuum analyze queen.queue_additions;
+begin; -- keeps the deleted rows, as an old snapshot does
+set local plan_cache_mode = force_generic_plan;
+set local enable_bitmapscan = off;
+select queen.queue_size_store_v1(row(stored.*), pg_current_snapshot(), '{}') from queen.queue_size_stored_v1(pg_temp.id('groups.250')) as stored \g /dev/null
+insert into queen.queue_additions select pg_temp.id('groups.250'), n::text::xid8, 1 from generate_series(3, 302) as n;
+delete from queen.queue_additions where writer <= '302';
+select pg_stat_get_xact_tuples_returned('queen.queue_additions_pkey'::regclass) as entries \gset
+select queen.queue_size_store_v1(row(stored.*), pg_current_snapshot(), '{1,2}') from queen.queue_size_stored_v1(pg_temp.id('groups.250')) as stored \g /dev/null
+select pg_stat_get_xact_tuples_returned('queen.queue_additions_pkey'::regclass) - :entries as entries \gset
+rollback;
+select cmp_ok(:entries, '<=', 10, 'which passes no deleted ones');
 select queen.queue_metrics_rollup_v1(0) \g /dev/null
 select is(count(*), 0::bigint, 'and the keeper sums those of timers') from queen.queue_additions where queue_id = pg_temp.id('source.250');
 select is(queen.queue_size_v1(pg_temp.id('source.250'), 100000), 250 + 7 + 100::bigint, 'and loses none');

@@ -5,6 +5,7 @@
 --             p_snapshot  in which p_size and p_writers were read
 --             p_writers   as of queue_additions_v1
 -- Algorithm:  this transaction may still add messages, so it counts as unseen.
+--             Each addition is found by its whole key, or the plan would pass the deleted ones.
 -- Tables:     queue_sizes (delete, insert), queue_additions (delete)
 -- Locks:      the old row SKIP LOCKED, which covers the additions. Without one, an advisory lock
 --             (tried), which queues share because one request may name thousands.
@@ -41,8 +42,16 @@ begin
     with replaced as (
         delete from queen.queue_sizes where queue_sizes.ctid = v_place
     ), included as (
-        delete from queen.queue_additions addition
-        where addition.queue_id = p_size.queue_id and addition.writer = any (p_writers)
+        delete from queen.queue_additions
+        where queue_additions.ctid = any (array(
+                      select (
+                          select addition.ctid
+                          from queen.queue_additions addition
+                          where addition.queue_id = p_size.queue_id
+                            and addition.writer = known.writer
+                      )
+                      from unnest(p_writers) as known (writer)
+                  ))
     )
     insert into queen.queue_sizes select (p_size).*;
 end
