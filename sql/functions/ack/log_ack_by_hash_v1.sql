@@ -146,6 +146,8 @@ begin
     end if;
     if v_dead ?| v_unclear and v_off > coalesce(v_high, v_row.batch_end, v_row.released_end, -1) then
         v_signal := null; -- no delivery is there to end
+        v_lists := v_lists || queen.ack_redelivered_v1(
+            c_keys, p_statuses, v_offsets, coalesce(v_max_ok, v_row.committed));
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);

@@ -219,6 +219,18 @@ describe('a nack without an offset, of an id that is open several times', { conc
         assert.deepEqual([await dead(queue), offsets(await pop(queue))], [[], [1, 2]]);
     });
 
+    for (const [way, send] of Object.entries(WAYS)) {
+        it(`says that a completion behind it comes again, also if it was never delivered: ${way}`, async () => {
+            const queue = await make('xyaab');
+            const [first] = await pop(queue, { batch: 1 });
+            await plainAck([item(first)]);
+            const named = (transactionId, status) => item({ transactionId, partitionId: first.partitionId }, status);
+            const { results } = await send([named('y'), named('a', 'dlq'), named('b')]);
+            assert.deepEqual(results.map(({ redelivers }) => redelivers), [undefined, undefined, true]);
+            assert.deepEqual(offsets(await pop(queue)), [2, 3, 4]);
+        });
+    }
+
     it('is noticed among old messages', async () => {
         const queue = await make('aba');
         await makeOld(c.instance, queue);
