@@ -328,7 +328,7 @@ tags:
       ## Replays
 
       Without `onlyFailedGroup`, a replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
-      `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409, with `payloadExpired: true` if an age limit had deleted its message.
+      `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409, with `payloadExpired: true` if a limit or a truncation had deleted its message.
 
       If a message failed in both `billing` and `audit`, each group has a dead letter. Replaying the one of `billing` brings the copy to `audit` too.
       These rules keep `audit` from receiving a second copy:
@@ -7496,14 +7496,14 @@ components:
     ExpiredUnread:
       type: integer
       description: >-
-        Messages that `retentionSeconds` or `maxWaitTimeSeconds` deleted while they were pending for the group, leased or not. It is absent while it is 0, like `lastExpiredAt`,
+        Messages that `retentionSeconds`, `maxWaitTimeSeconds`, `retentionBytes` or a forced truncation deleted while they were pending for the group, leased or not. It is absent while it is 0, like `lastExpiredAt`,
         and starts again when the group is deleted. A conflating group counts only the newest message of a partition.
     MessageOffset:
       type: [integer, 'null']
       description: The message's number in its partition. It is null only for a retry or dead letter from 0.4.0 whose partition was gone at the upgrade.
     PayloadExpired:
       type: boolean
-      description: Present, as true, if an age limit had deleted the leased message before it became a dead letter. `data` is then null, and it cannot be replayed.
+      description: Present, as true, if a limit or a truncation had deleted the leased message before it became a dead letter. `data` is then null, and it cannot be replayed.
     GroupReader:
       type: string
       description: Present if the group holds the place of a reading queue, which this names. Such a group has no consumers, and cannot be deleted.

@@ -120,10 +120,10 @@ create table queen.log_partitions (
     epoch bigint not null default 0,         -- of the newest segment
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
     spared_until bigint,                     -- the offset whose push ends its row in log_spared; NULL = it never had one
-    truncated_before bigint,                 -- of the last truncation that left it empty; the cleanup keeps it while this is its end
+    was_truncated boolean,                   -- true or NULL; the cleanup keeps such a partition, so its offsets go on
     primary key (id, generation)
 );
-create index log_partitions_empty on log_partitions (last_write_at) where oldest_live_at is null;
+create index log_partitions_droppable on log_partitions (last_write_at) where oldest_live_at is null and was_truncated is null;
 create index log_partitions_last_write on log_partitions (last_write_at) where queue_id <> '00000000-0000-0000-0000-000000000000';
 create index log_partitions_queue_write on log_partitions (queue_id, last_write_at);
 create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at or old.last_offset < old.spared_until and new.last_offset >= old.spared_until) execute function log_partition_changed_v1();
@@ -1372,6 +1372,7 @@ create table queen.group_losses (
     lost_at timestamptz not null,  -- the last deletion
     missed_since timestamptz,      -- of jobs that a short limit deleted undelivered: when the first became ready (functions/workers/README.md)
     missed_at timestamptz,         -- the last deletion of such a job
+    truncated bigint,              -- how many of the messages forced truncations deleted; NULL = none
     primary key (queue_id, group_id)
 );
 

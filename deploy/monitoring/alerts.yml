@@ -134,7 +134,7 @@ groups:
         expr: min by (job, tenant, queue, group) (queen_group_last_expiry_age_seconds) < 900
         labels: {severity: warning}
         annotations:
-          summary: "An age or size limit has deleted messages of {{ $labels.queue }} that group {{ $labels.group }} had not finished."
+          summary: "A limit or a forced truncation has deleted messages of {{ $labels.queue }} that group {{ $labels.group }} had not finished."
           runbook_url: docs/troubleshooting.md#queenmessagesexpired
 
       - alert: QueenLeftPaused

@@ -1,3 +1,4 @@
 -- schema.sql describes what is new.
-alter table queen.log_partitions add column truncated_before bigint;
+alter table queen.log_partitions add column was_truncated boolean;
+alter table queen.group_losses add column truncated bigint;
 alter table queen.log_old_txns add column ids_only boolean;

@@ -480,6 +480,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: queen, queue: orders, group: billing, tenant: t, severity: warning}
             exp_annotations:
-              summary: An age or size limit has deleted messages of orders that group billing had not finished.
+              summary: A limit or a forced truncation has deleted messages of orders that group billing had not finished.
               runbook_url: docs/troubleshooting.md#queenmessagesexpired
       - {alertname: QueenMessagesExpired, eval_time: 18m, exp_alerts: []}

@@ -73,7 +73,7 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         timers_overdue: ['bad', overdue('timer'), 'Show the timers', 'timers'],
         schedules_overdue: ['bad', overdue('schedule'), 'Show the schedules', 'schedules'],
         no_consumer: ['bad', `Nobody reads this queue, where ${messages} ${amount === 1 ? 'has' : 'have'} gone unread for up to ${age}. Start a consumer, or check the queue's name.`, 'See the remedy'],
-        expired_unread: ['bad', `${messages} expired unread, the newest in the last hour. ${reader ? 'Remove what holds the reader up' : 'Start or speed up the consumers'}, or raise the age or size limit.`, 'See why'],
+        expired_unread: ['bad', `${messages} expired unread, the newest in the last hour. A limit or a forced truncation deleted them. ${reader ? 'Remove what holds the reader up' : 'Start or speed up the consumers'}.`, 'See why'],
         schedules_blocked: ['warn', `Ticks of ${count(amount ?? 0, 'schedule')} are skipped, because the last job has waited ${age} for a consumer`
             + `${consumerGroup === DEFAULT_GROUP ? ' in the default group' : ''}. Start one${consumerGroup ? ', or remove the group if it is not used' : ''}.`, 'See the remedy'],
         defaults_differ: ['warn', `The hosts differ in ${count(amount ?? 0, 'QUEEN_DEFAULT_* setting')}, so they treat queues differently. queenctl doctor names them.`, 'Show this host', 'system'],

@@ -1,8 +1,9 @@
--- group_loss_add_v1: adds to the messages that age limits have taken from a group.
+-- group_loss_add_v1: adds to the messages that limits and truncations have taken from a group.
 --
 -- Parameters: p_oldest        when the first of them was pushed
 --             p_missed_since  since when the group could have taken them as jobs; NULL = it could
 --                 not, or why_no_worker_v1 has had time to see them
+--             p_truncated     a forced truncation deletes them
 -- Tables:     group_losses (insert, update)
 -- Locks:      that row. The caller has passed age_limits_turn_v1, so these rows need no order.
 create or replace function queen.group_loss_add_v1(
@@ -10,7 +11,8 @@ create or replace function queen.group_loss_add_v1(
     p_group_id bigint,
     p_messages bigint,
     p_oldest timestamptz,
-    p_missed_since timestamptz default null
+    p_missed_since timestamptz default null,
+    p_truncated boolean default false
 )
 returns void
 language plpgsql
@@ -20,10 +22,13 @@ declare
 begin
     insert into queen.group_losses as loss
     values (p_queue_id, p_group_id, p_messages, p_oldest, c_now, p_missed_since,
-            case when p_missed_since is not null then c_now end)
+            case when p_missed_since is not null then c_now end,
+            case when p_truncated then p_messages end)
     on conflict (queue_id, group_id)
     do update
     set messages = loss.messages + p_messages,
+        truncated = coalesce(loss.truncated + excluded.truncated, loss.truncated,
+                             excluded.truncated),
         oldest = least(loss.oldest, p_oldest),
         lost_at = c_now,
         missed_since = case

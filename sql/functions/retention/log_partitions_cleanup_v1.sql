@@ -4,7 +4,7 @@
 -- Returns:    partitions deleted
 -- Algorithm:  no segment, no dead letter, no row of log_jobs or job_attempts, no stream state, no live lease, and neither created, written
 --             nor consumed from within p_days. A later push creates the name anew, under another id and
---             from offset 0. So one that a truncation has emptied stays.
+--             from offset 0. So one that has been truncated stays.
 -- Tables:     log_txns, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
 --             log_partitions_drop_v1 and log_totals_add_v1
 -- Locks, in order: that of log_sweep_turn_v1, log_partitions and log_catalog FOR UPDATE SKIP LOCKED, their
@@ -24,7 +24,7 @@ begin
     from (select p.id
           from (select x.id from queen.log_partitions x
                 where x.oldest_live_at is null and x.last_write_at < v_cutoff and x.created_at < v_cutoff
-                  and (x.truncated_before > x.last_offset) is not true
+                  and x.was_truncated is null
                   and not exists (select 1 from queen.log_dlq d where d.partition_id = x.id)
                   and not exists (select 1 from queen.log_groups g join queen.log_jobs j on j.group_id = g.id
                                   where g.queue_id = x.queue_id and j.partition_id = x.id)
@@ -41,7 +41,7 @@ begin
                 order by x.last_write_at
                 limit p_max_partitions) as d
           cross join lateral (select x.id from queen.log_partitions x where x.id = d.id and x.oldest_live_at is null
-                                and (x.truncated_before > x.last_offset) is not true
+                                and x.was_truncated is null
                               for update skip locked) as p
           cross join lateral (select from queen.log_catalog k where k.id = p.id for update skip locked) as k) as t;
     select array_agg(u.id) into v_ids from unnest(v_ids) as u (id) -- a cursor may have been made before the lock

@@ -119,10 +119,9 @@ begin
     -- 4. Say how to go on, if anything is left.
     if not c_dry_run then
         update queen.log_partitions part
-        set truncated_before = p_before
-        where p_before = part.log_start
-          and p_before > part.last_offset
-          and p_before is distinct from part.truncated_before
+        set was_truncated = true
+        where part.was_truncated is null
+          and p_before between 1 and part.log_start
           and part.ctid = (select place from queen.log_partition_row_v1(v_partition.id));
         v_end := queen.truncate_step_end_v1(v_partition, p_before, 1);
         if v_end is null then

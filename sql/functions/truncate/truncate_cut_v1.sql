@@ -11,7 +11,7 @@ language plpgsql
 as $$
 begin
     perform queen.group_loss_add_v1(p_partition.queue_id, behind.id, behind.messages,
-                                    p_partition.oldest_live_at)
+                                    p_partition.oldest_live_at, p_truncated => true)
     from queen.groups_unfinished_v1(p_partition, p_end) as behind
     where behind.id <> 0;
     perform queen.log_retention_cursors_v1(p_partition.id, p_end);

@@ -86,15 +86,13 @@ begin
             -- 2. Messages have no copy.
             select 'expired_unread',
                    format(
-                       '%s of %s has deleted %s that the reader %s had not read.', limits.subject,
+                       '%s of %s has deleted %s that the reader %s had not read.', words.subject,
                        v_names[2], queen.why_messages_v1(loss.messages), v_names[1]),
-                   format(
-                       'Remove what holds the reader up, or %s.',
-                       coalesce('raise the ' || limits.options || ' of ' || v_names[2],
-                                'truncate without force')),
+                   format('Remove what holds the reader up, or %s.', words.remedy),
                    loss.messages, null
             from queen.group_losses_v1((v_link.link).source_id) as loss
-            cross join queen.why_limit_words_v1((v_link.link).source_id) as limits
+            cross join queen.why_loss_words_v1(
+                (v_link.link).source_id, v_group, ' of ' || v_names[2]) as words
             where loss.consumer_group = v_group and queen.loss_is_recent_v1(loss.lost_at)
             union all
             select 'reader_duplicates',

@@ -130,9 +130,22 @@ describe('truncating a partition', () => {
         assert.deepEqual((await truncate(queue, 4, { force: true })).unfinished, []);
         const { expiredUnread, totalLag } = await groupOf(queue);
         assert.deepEqual([expiredUnread, totalLag], [3, 1]);
-        assert.match(JSON.stringify(await get(`resources/queues/${queue}/why`)), /A forced truncation [^}]* has deleted 3 messages[^}]*truncate without force/);
         await until(async () => new RegExp(`^queen_group_expired_messages_total\\{.*${queue}.*\\} 3$`, 'm').test((await c.queen.get('/metrics/prometheus')).text), 'the metric counts them');
         await c.queen.take(queue, ['e'], G);
+    });
+
+    it('with force is named as the cause of a loss, and a limit only once it has deleted something', async () => {
+        const queue = await filled('abc', { retentionEnabled: true, retentionSeconds: 86400 });
+        await (await c.queen.take(queue, ['a'], G)).complete();
+        const advice = async () => {
+            const { explanation, remedy } = (await get(`resources/queues/${queue}/why`)).findings.find(({ state }) => state === 'expired_unread');
+            return `${explanation} ${remedy}`;
+        };
+        await truncate(queue, 2, { force: true });
+        assert.match(await advice(), /^A forced truncation has deleted 1 message .* consumers, or truncate without force\.$/);
+        await c.queen.configure(queue, { retentionEnabled: true, retentionSeconds: 1 });
+        await until(async () => (await groupOf(queue)).expiredUnread === 2, 'retention deletes the rest');
+        assert.match(await advice(), /^An age limit or a forced truncation has deleted 2 messages .*, or raise retentionSeconds or maxWaitTimeSeconds and truncate without force\.$/);
     });
 
     it('with force makes room under maxSize, and wakes a poll that waited for the pause of a deleted message', async () => {
