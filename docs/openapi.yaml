@@ -1443,7 +1443,8 @@ paths:
                         waitingPolls: {type: integer, description: Long polls on all hosts. Each worker counts them every five seconds.}
                         leases: {type: integer, description: 'Running leases, one for each partition and group.'}
                         oldestLeaseSeconds: {type: integer}
-                        paused: {type: boolean, description: This field and the next two are present only while they are in effect.}
+                        paused: {type: boolean, description: This field and the next three are present only while they are in effect.}
+                        retentionBytes: {type: integer}
                         maxConcurrency: {type: integer}
                         rateLimit: {$ref: '#/components/schemas/RateLimit'}
                   total: {type: integer}

@@ -102,7 +102,9 @@ static int resources_command(const struct settings *settings, int argc, char **a
 static const struct command commands[] = {
     {TASK_DIAGNOSE, "queues",
      "[--search TEXT] [--sort name|pending|bytes] [--limit N] [--offset N]",
-     "List the queues with their backlog and size.", remote_command},
+     "List the queues with their backlog.\n"
+     "--sort bytes adds their sizes, and puts the largest first.",
+     remote_command},
     {TASK_DIAGNOSE, "lag", "[QUEUE] [--group GROUP] [--watch] [--interval SECONDS]",
      "Show how far each consumer group is behind.\n"
      "The largest backlog comes first. Takes --search, --sort, --limit and --offset as queues "

@@ -64,12 +64,4 @@ export const RACES = [
         releases: ['0d308695'], file: 'ctl/work_faults', test: `lets only the job die that ${fault}`, error,
         race: 'The runner must notice two broken connections within 250 ms.',
     })),
-    ...[
-        ['ctl/cli', 'queues and lag print tables, and lag --watch follows changes'],
-        ['ctl/remedies', 'pauses a queue and a group, marks them, and offers to resume each'],
-    ].map(([file, test]) => ({
-        releases: ['6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3'], file, test,
-        error: '[…]QUEUE […] BYTES[…]',
-        race: "It expects no column BYTES, which appears if the keeper measures the test's new queue before the listing.",
-    })),
 ];

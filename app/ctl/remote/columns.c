@@ -52,8 +52,7 @@ static const char *columns_names(struct arena *arena, struct json_iter names)
 
 static bool column_is_optional(const struct column *column)
 {
-    return column->kind == COLUMN_MARKS || column->kind == COLUMN_NAMES ||
-           column->kind == COLUMN_SIZE;
+    return column->kind == COLUMN_MARKS || column->kind == COLUMN_NAMES;
 }
 
 /* Replaces `out` by the cell and returns its width. A NULL row gives the title. */
@@ -92,8 +91,7 @@ static void columns_measure(const struct column *columns, const struct json_valu
     for (size_t i = 0; i < MAX_COLUMNS && columns[i].title != NULL; i++) {
         int width = columns_cell(&columns[i], row, &cell);
         if (column_is_optional(&columns[i])) {
-            if (row == NULL || width == 0 ||
-                (columns[i].kind == COLUMN_SIZE && answer_int(*row, columns[i].path) == 0))
+            if (row == NULL || width == 0)
                 continue;
             int title_width = columns_cell(&columns[i], NULL, &cell);
             width = title_width > width ? title_width : width;
@@ -117,8 +115,7 @@ static void columns_print_row(const struct column *columns, const struct json_va
             spaces += widths[i] + GAP;
             continue;
         }
-        bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SIZE ||
-                     columns[i].kind == COLUMN_SECONDS;
+        bool right = columns[i].kind == COLUMN_NUMBER || columns[i].kind == COLUMN_SECONDS;
         buf_printf(&line, "%*s", spaces + (right ? padding : 0), "");
         buf_put_slice(&line, buf_slice(&cell));
         spaces = GAP + (right ? 0 : padding);

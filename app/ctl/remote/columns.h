@@ -14,7 +14,6 @@ enum column_kind {
     COLUMN_MARKS, /* words such as "paused"; left out if no row has one */
     COLUMN_NAMES, /* an array, shortened if long; left out like COLUMN_MARKS */
     COLUMN_NUMBER,
-    COLUMN_SIZE, /* a number that is measured later; left out if it is 0 in every row */
     COLUMN_SECONDS,
 };
 

@@ -7,6 +7,7 @@
 #include "ctl/remote/terminal.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 enum { WATCH_INTERVAL_S = 2, WATCH_MAX_INTERVAL_S = 60, WATCH_PAUSE_PER_BUSY = 10 };
@@ -28,7 +29,7 @@ static const struct column queue_columns[] = {
     {"DEAD", "messages.deadLetter", COLUMN_NUMBER},
     {"OLDEST", "oldestSeconds", COLUMN_SECONDS},
     {"STATE", "", COLUMN_MARKS},
-    {"BYTES", "retainedBytes", COLUMN_SIZE},
+    {"BYTES", "retainedBytes", COLUMN_NUMBER}, /* see listing_shows_bytes() */
     {0},
 };
 
@@ -78,6 +79,34 @@ static const struct column cause_columns[] = {
     {0},
 };
 
+/* Scripts match the end of a line, so only those who use sizes get that column. */
+static bool listing_shows_bytes(const struct options *options, struct json_value page)
+{
+    const char *sort = options->value[OPT_SORT];
+    if (sort != NULL && strcmp(sort, "bytes") == 0)
+        return true;
+    struct json_value queue;
+    for (struct json_iter queues = answer_each(page, "queues"); json_next(&queues, &queue);)
+        if (answer_has(queue, "retentionBytes"))
+            return true;
+    return false;
+}
+
+static long long listing_print(const struct listing *listing, const struct options *options,
+                               struct json_value page)
+{
+    struct json_iter rows = answer_each(page, listing->member);
+    /* The answer decides, because an older broker counts by reason whatever it is asked. */
+    if (answer_has(answer_first(page, "reasons"), "cause"))
+        return columns_print(cause_columns, rows);
+    if (listing->columns == queue_columns && !listing_shows_bytes(options, page)) {
+        struct column without_bytes[sizeof queue_columns / sizeof *queue_columns - 1] = {0};
+        memcpy(without_bytes, queue_columns, sizeof without_bytes - sizeof *without_bytes);
+        return columns_print(without_bytes, rows);
+    }
+    return columns_print(listing->columns, rows);
+}
+
 static bool listing_show(struct client *client, const struct options *options,
                          const struct listing *listing)
 {
@@ -98,10 +127,7 @@ static bool listing_show(struct client *client, const struct options *options,
     }
     if (options->value[OPT_WATCH])
         (void)fputs(isatty(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
-    /* The answer decides, because an older broker counts by reason whatever it is asked. */
-    bool by_cause = answer_has(answer_first(page, "reasons"), "cause");
-    long long shown = columns_print(by_cause ? cause_columns : listing->columns,
-                                    answer_each(page, listing->member));
+    long long shown = listing_print(listing, options, page);
     if (total == 0)
         terminal_note("No %s.", listing->noun);
     else if (shown < total)

@@ -88,13 +88,16 @@ begin
                                 when queues.paused
                                     or queues.max_concurrency > 0
                                     or queues.rate_limit is not null
+                                    or queen.queue_byte_limit_v1(queues) > 0
                                     or backlog.no_worker
                                     then json_strip_nulls(
                                         json_build_object(
                                             'noWorker', nullif(backlog.no_worker, false),
                                             'paused', nullif(queues.paused, false),
                                             'maxConcurrency', nullif(queues.max_concurrency, 0),
-                                            'rateLimit', queues.rate_limit))
+                                            'rateLimit', queues.rate_limit,
+                                            'retentionBytes',
+                                                nullif(queen.queue_byte_limit_v1(queues), 0)))
                             end)
                         order by page.place),
                     '[]')),

@@ -30,7 +30,7 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
 
     it('queues and lag print tables, and lag --watch follows changes', async (t) => {
         const queue = await consumed();
-        assert.match((await ctl(['queues', '--search', queue])).out, new RegExp(`^QUEUE +PARTITIONS.*\n${queue} +1 +3 +2 +0 +0 +\\d+s( +\\d+)?\n$`));
+        assert.match((await ctl(['queues', '--search', queue])).out, new RegExp(`^QUEUE +PARTITIONS.*\n${queue} +1 +3 +2 +0 +0 +\\d+s\n$`));
         assert.match((await ctl(['lag', queue, '--sort', 'name', '--limit', '5'])).out, new RegExp(`\n${queue} +g +2 `));
         const watch = start(c, ['lag', queue, '--watch', '--interval', '1', '--json']);
         t.after(() => watch.child.kill());

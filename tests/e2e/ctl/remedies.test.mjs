@@ -117,7 +117,7 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
         const lag = async () => (await ctl(['lag', '--', queue])).out;
         await ctl(['pause', '--', queue]);
         await c.queen.nothing(queue, G);
-        assert.match((await ctl(['queues', '--search', name])).out, /STATE( +BYTES)?\n.* paused( +\d+)?\n$/);
+        assert.match((await ctl(['queues', '--search', name])).out, /STATE\n.* paused\n$/);
         assert.match(await lag(), /STATE\n.* queue paused\n$/);
         await ctl(['pause', '-g', 'g', '--', queue]);
         const { paste } = await why(queue, ['resume', 'resume']);
