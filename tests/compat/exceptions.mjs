@@ -262,55 +262,15 @@ const ADDITIONS = [
             'A poll by namespace did not use the ready board, so a message cost a second search.'],
     ].map(([test, error, corrects]) => ({ releases: SIXTH, file: 'pop/everyday', test, error, corrects })),
     ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', - 'retentionBytes', 'retentionEnabled', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... ], type: 'object' - }, "
-            + "- retentionBytes: { - maximum: 9007199254740991, - minimum: 0, - type: 'integer' }, ... type: 'integer' } }"],
-    ].map(([test, error]) => ({
-        releases: ['ab1ad7e3'], file: 'docs/queue_options', test, error,
-        corrects: "There was no option retentionBytes. The test compares the list with its release's manual.",
-    })),
-    ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'protected', 'rateLimit', + 'retentionEnabled', - 'retentionBytes', - 'retentionEnabled', - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'object' }, + retentionEnabled: { + type: 'boolean' - retentionBytes: { […] "
-            + "- retentionKeepLast: { - maximum: 2147483647, - minimum: 0, - type: 'integer' […] type: 'integer' } }"],
-    ].map(([test, error]) => ({
-        releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'docs/queue_options', test, error,
-        corrects: "There were no options retentionBytes and retentionKeepLast. The test compares the list with its release's manual.",
-    })),
-    ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'namespace', 'paused', […] - 'postponeByPush', […] - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'boolean' }, […] - postponeByPush: { - type: 'boolean' - }, […]"],
-    ].map(([test, error]) => ({
-        releases: SIXTH, file: 'docs/queue_options', test, error,
-        corrects: "There were no options postponeByPush and retentionKeepLast. The test compares the list with its release's manual.",
-    })),
-    ...[
         ['jobs/routes', 'counts, lists and shows every state, with decrypted payloads', "[ [ ... [ 'completed', + 1, - null, null ] ]"],
         ['jobs/profile', 'shows its values in the answers, and none restores the usual ones',
             "{ completedRetentionSeconds: 604800, ... 'priority' ], + jobHistory: true, leaseScope: 'message', ... ttl: 3600, windowBuffer: 0 }"],
-        ['docs/queue_options', 'the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', […] - 'postponeByPush', […] - 'retentionKeepLast', 'retentionSeconds', ... 'ttl', 'windowBuffer' ]"],
-        ['docs/queue_options', 'the schema in docs/openapi.yaml',
-            "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, […]"],
     ].map(([file, test, error]) => ({ releases: FIFTH, file, test, error, corrects: 'There was no option jobHistory, and a completed job had no attempts.' })),
     {
         releases: [...FOURTH, ...FIFTH], file: 'ctl/work', test: 'posts the payload unchanged, with ids and headers that cannot break the request, and past any proxy',
         error: "{ […] + 'lease-id': '…', + 'partition-id': '…', […] + offset: '0', […] }",
         corrects: 'A handler did not get the ids for progress and traces. The test compares the whole set of Queen-Job headers.',
     },
-    ...[
-        ['the names', "[ 'completedRetentionSeconds', […] - 'leaseScope', […] - 'profile', […] - 'retryMode', […]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: […] - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
-    ].map(([test, error]) => ({
-        releases: THIRD, file: 'docs/queue_options', test, error,
-        corrects: "There were no options leaseScope, profile, retryMode and spread. The test compares the list with its release's manual.",
-    })),
-    ...[
-        ['the names', "[ 'completedRetentionSeconds', ... 'encryptionEnabled', 'enforce', […] - 'jobHistory', - 'leaseScope', […] - 'postponeByPush', […]"],
-        ['the schema in docs/openapi.yaml', "{ completedRetentionSeconds: { ... type: 'array' }, […] - jobHistory: { - type: 'boolean' - }, - leaseScope: { - enum: [ - 'partition', - 'message' - ], […]"],
-    ].map(([test, error]) => ({
-        releases: FOURTH, file: 'docs/queue_options', test, error,
-        corrects: "There was no option leaseScope. The test compares the list with its release's manual.",
-    })),
     ...inAll('control', 'resources', {
         test: 'partitions', error: "[ 'id', 'name', + 'partition', + 'queue', + 'pending', + 'processing', + 'lagSeconds', - 'queue', 'lastOffset', 'logStart', 'lastWriteAt' ]",
         corrects: 'The list of partitions lacked their backlog.',
