@@ -48,9 +48,11 @@ const age = (interval, except) => `
         end;`;
 
 /* No request may be under way. The first advisory lock is the hash purge's, which does nothing while a keeper holds it.
- * The second is that of log_sweep_turn_v1, which every update of log_work needs. The third keeps a release of held jobs from seeing two times. */
+ * The second is that of log_sweep_turn_v1, which every update of log_work needs. The third keeps a release of held jobs from seeing two times.
+ * The purge of a deleted partition takes its rows in another order, so it must wait too. */
 const alone = (instance, statements) => instance.psql(`do $$
         begin
+            perform from queen.log_deleted_partitions for update;
             perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
             perform pg_advisory_xact_lock(hashtextextended('queen.log_sweep', 42));
             perform pg_advisory_xact_lock(hashtextextended('queen.flows_step', 42));
