@@ -61,6 +61,24 @@ select is(writes, 3::numeric, 'an idle round writes nothing but the three rows t
 select is(array[pg_temp.stored('full'), pg_temp.stored('long')], '{3600,7200}', 'the rounds have deleted as much as was pushed');
 select is(count(*), 1200::bigint, 'and have spared every partition') from queen.log_spared;
 
+-- Counts a queue in steps of ten partitions whose time is always up. `waiting` is the most partitions that a step has left unfinished.
+create function pg_temp.count_late(p_queue text, out steps int, out waiting bigint, out bytes bigint) language plpgsql as $$
+declare
+    c_id constant uuid := (select id from queen.queues where name = p_queue);
+    v_step record;
+begin
+    insert into queen.queue_bytes (queue_id) values (c_id);
+    for step in 1 .. 500 loop
+        v_step := queen.queue_bytes_count_v1(queen.queue_bytes_v1(c_id), now(), 10, 1000, '-infinity');
+        select step, greatest(waiting, count(*)), v_step.least_bytes into steps, waiting, bytes from queen.log_recounts where queue_id = c_id;
+        exit when not v_step.has_more;
+    end loop;
+end $$;
+select count(pg_temp.push('short', 'p' || n, '{a}')) from generate_series(1, 95) as n \g /dev/null
+select is(pg_temp.count_late('short')::text, '(10,0,95)', 'a slow first count visits each short partition once');
+select count(pg_temp.push('deep', 'p' || n % 30, array[lpad(n::text, 4)])) from generate_series(1, 1500) as n \g /dev/null
+select ok(waiting < 20 and bytes = 6000, format('and leaves at most two pages of long ones unfinished: %s', waiting)) from pg_temp.count_late('deep');
+
 select pg_temp.push(queue, 'p', '{a}') from unnest('{plain,limited}'::text[]) as queue \g /dev/null
 select pg_temp.limit_to('limited', 1000), pg_temp.retain() \g /dev/null
 select is((pg_temp.cost(format(push, 'limited'))).writes, (pg_temp.cost(format(push, 'plain'))).writes, 'the limit adds no write to ' || what)

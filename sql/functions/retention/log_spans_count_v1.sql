@@ -73,7 +73,7 @@ begin
     v_next := greatest(v_span.end_offset + 1, v_start);
     v_room := coalesce(c_span_segments - v_span.segments, 0);
     is_complete := (v_next <= v_last_offset) is not true;
-    if is_complete or p_max_segments = 0 then
+    if is_complete then
         return;
     end if;
     with fresh as materialized (

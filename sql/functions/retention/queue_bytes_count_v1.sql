@@ -3,7 +3,7 @@
 -- Parameters: p_horizon  the start of the oldest open transaction
 --             p_max_partitions  written partitions to visit, and a tenth of those of log_recounts
 --             p_max_segments  counted per partition
---             p_until  from then on, new segments are left to the next step
+--             p_until  from then on, only a few segments are counted per partition
 -- Returns:    least_bytes  the queue stores at least this much; NULL while deletions are left to
 --                 take off
 --             has_more     another step has work
@@ -22,10 +22,12 @@ create or replace function queen.queue_bytes_count_v1(
 language plpgsql
 as $$
 declare
+    c_few_segments constant int := 16;
     v_count queen.queue_bytes := p_count;
     v_ids uuid[];
     v_id uuid;
     v_is_drained boolean;
+    v_has_room boolean;
     v_from timestamptz;
     v_written record;
     v_counted record;
@@ -42,12 +44,13 @@ begin
         ))
         returning recount.partition_id
     )
-    select array_agg(distinct taken.partition_id), count(*) < 10 * p_max_partitions
-    into v_ids, v_is_drained
+    select array_agg(distinct taken.partition_id), count(*) < 10 * p_max_partitions,
+           count(*) < p_max_partitions
+    into v_ids, v_is_drained, v_has_room
     from taken;
 
-    -- 2. Add the next page of written partitions.
-    v_from := case when v_is_drained then queen.queue_bytes_due_v1(p_count, p_horizon) end;
+    -- 2. Add the next page of written partitions, unless a page of earlier work was waiting.
+    v_from := case when v_has_room then queen.queue_bytes_due_v1(p_count, p_horizon) end;
     if v_from is not null then
         if p_count.next_write_at is null then
             v_count.pass_at := clock_timestamp();
@@ -70,7 +73,7 @@ begin
     end if;
 
     -- 3. Count them.
-    has_more := not v_is_drained or v_count.next_write_at is not null;
+    has_more := not v_has_room or v_count.next_write_at is not null;
     foreach v_id in array coalesce(v_ids, '{}') loop
         v_counted := queen.log_spans_count_v1(p_count.queue_id, v_id, v_budget);
         v_count.bytes := v_count.bytes + v_counted.added;
@@ -78,8 +81,8 @@ begin
             insert into queen.log_recounts (queue_id, partition_id) values (p_count.queue_id, v_id);
             has_more := true;
         end if;
-        if v_counted.added > 0 and clock_timestamp() > p_until then
-            v_budget := 0;
+        if clock_timestamp() > p_until then
+            v_budget := least(p_max_segments, c_few_segments);
         end if;
     end loop;
 
