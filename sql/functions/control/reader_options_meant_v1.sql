@@ -4,7 +4,7 @@
 --             p_checked  the caller has put `from` and `where` into their stored forms
 --                 (app/worker/control/reader_options.h). Any other may only repeat or remove them.
 --             p_defaults  of the queue's profile
---             p_unasked  the values that the caller's library sends by itself
+--             p_unasked  the values that the caller's library sends by itself; NULL with p_literal
 -- Algorithm:  a queue without sources stores none of the four options.
 --             A call that sends `from` and chooses no retention gets the queue's own, or else
 --             that of the first source of a new reader. So its repeat changes nothing, although
@@ -57,6 +57,7 @@ begin
         or p_defaults ? 'retention_enabled'
         or p_options -> 'retentionKeepLast' <> 'null'
         or p_options -> 'retentionBytes' <> 'null'
+        or p_options ? 'retentionBytes' and p_unasked is not null -- a file sends null by itself
         or exists (
             select
             from unnest(c_retention) as retention (option)

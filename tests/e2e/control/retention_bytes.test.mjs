@@ -68,6 +68,15 @@ describe('retentionBytes', { concurrency: true }, () => {
         assert.equal((await optionsOf({ retentionEnabled: false })).retentionBytes, undefined);
     });
 
+    it('leaves a reader by null, also in a call that repeats its source', async () => {
+        const from = await newQueue(c.queen, limitOf(LARGE));
+        const reader = await newQueue(c.queen, { from });
+        assert.equal((await configure(reader, { from })).json.options.retentionBytes, LARGE);
+        for (const queue of [reader, unique()]) {
+            assert.equal((await configure(queue, { from, retentionBytes: null })).json.options.retentionBytes, undefined);
+        }
+    });
+
     it('warns when it has no effect or changes, and outlasts a replace', async () => {
         const queue = unique();
         const warning = async (options, rest) => (await configure(queue, options, rest)).headers['queen-warning'];
@@ -115,6 +124,10 @@ describe('retentionBytes', { concurrency: true }, () => {
         const lines = (await finish(c, ['queues', '--search', name, '--sort', 'bytes'])).out.trimEnd().split('\n');
         assert.deepEqual(lines.map((line) => line.replace(/ .* /, ' ')), ['QUEUE BYTES', `${large} ${largeBytes}`, `${small} ${smallBytes}`]);
         assert.equal(new Set(lines.map((line) => line.length)).size, 1, 'the column is aligned behind STATE');
+        const listed = async (...words) => (await finish(c, ['queues', '--search', ...words])).out;
+        assert.match(await listed(large), /OLDEST\n.*s\n$/, 'a size alone adds no column');
+        assert.match(await listed(large, '--sort', 'bytes'), new RegExp(`OLDEST +BYTES\\n.* ${largeBytes}\\n$`));
+        assert.match(await listed(name), /STATE +BYTES\n/, 'a limit adds it');
         const samples = [[small, smallBytes], [large, largeBytes]].map(([queue, bytes]) => `\nqueen_queue_retained_bytes{queue="${queue}"} ${bytes}\n`);
         await until(async () => {
             const { text } = await c.queen.get('/metrics/prometheus');
