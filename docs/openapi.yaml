@@ -4531,9 +4531,9 @@ paths:
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
                       partitionId: {type: [string, 'null'], description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
                       offset: {type: integer, format: int64, minimum: 0}
-                      last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages.'}
+                      last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages. Beside offset, it is ignored with a warning.'}
                       limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000. An invalid value is ignored with a warning.'}
-                      previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If a deletion has made that impossible to tell, it gets HISTORY_UNKNOWN.'}
+                      previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If release 1.1.0 or an older one has deleted that record, it gets HISTORY_UNKNOWN. At offset 0, it is ignored with a warning.'}
                       maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
                 minBytes: {type: integer, format: int64, description: The default is 1.}

@@ -121,6 +121,7 @@ create table queen.log_partitions (
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
     spared_until bigint,                     -- the offset whose push ends its row in log_spared; NULL = it never had one
     was_truncated boolean,                   -- true or NULL; the cleanup keeps such a partition, so its offsets go on
+    last_deleted_at timestamptz,             -- created_at of the message before log_start; NULL = none, or 1.1.0 or older deleted it
     primary key (id, generation)
 );
 create index log_partitions_droppable on log_partitions (last_write_at) where oldest_live_at is null and was_truncated is null;

@@ -27,8 +27,9 @@ struct tail {
     struct client *client;
     const struct options *options;
     struct json_object *positions; /* partition name -> next offset to show */
-    struct json_object *ids; /* partition name -> the partitionId that its position belongs to */
-    char since[TIME_SIZE];   /* earlier writes were shown; empty at first */
+    struct json_object *ids;   /* partition name -> the partitionId that its position belongs to */
+    struct json_object *marks; /* partition name -> the ts of the message before its position */
+    char since[TIME_SIZE];     /* earlier writes were shown; empty at first */
     /* The current round. */
     struct arena names;
     const char *safe_time;
@@ -103,7 +104,26 @@ static void tail_add_line(struct tail *tail, const char *partition, struct json_
     tail->lines[tail->line_count++] = line;
 }
 
-/* Adds the partition's next messages to the lines, and advances partition->next. */
+/* NULL if that message was not read. */
+static const char *tail_mark(const struct tail *tail, const struct partition *partition)
+{
+    return json_object_get_string(json_object_object_get(tail->marks, partition->name));
+}
+
+static void tail_jump(struct tail *tail, struct partition *partition, long long offset)
+{
+    partition->next = offset;
+    json_object_object_del(tail->marks, partition->name);
+}
+
+static void partition_warn_of_loss(const struct partition *partition)
+{
+    terminal_note("queenctl: warning: partition %s has lost messages, as after a restore, so it is "
+                  "shown from its start",
+                  partition->name);
+}
+
+/* Adds the partition's next messages to the lines, and moves partition->next. */
 static bool tail_fetch(struct tail *tail, struct partition *partition)
 {
     struct client *client = tail->client;
@@ -111,8 +131,11 @@ static bool tail_fetch(struct tail *tail, struct partition *partition)
     long long from = partition->next;
     json_tree_add_text(entry, "partition", partition->name);
     json_tree_add_int(entry, "offset", from);
+    if (tail_mark(tail, partition) != NULL)
+        json_tree_add_text(entry, "previousTs", tail_mark(tail, partition));
     arena_free(&client->arena);
     client_path_peek(client, body);
+    client->old_host_warning = "field \"previousTs\" is not used"; /* up to 1.1.0 */
     if (!client_call(client, "POST", body))
         return false;
     struct json_value page = answer_first(client->answer, "entries"), record;
@@ -120,10 +143,17 @@ static bool tail_fetch(struct tail *tail, struct partition *partition)
     while (json_next(&records, &record) && answer_int(record, "offset") < partition->end) {
         tail_add_line(tail, partition->name, record);
         partition->next = answer_int(record, "offset") + 1;
+        json_tree_add_text(tail->marks, partition->name, answer_text(&client->arena, record, "ts"));
     }
-    if (partition->next <= from) {
-        long long start = answer_int(page, "logStartOffset");
-        partition->next = start > from && start < partition->end ? start : partition->end;
+    const char *error = answer_text(&client->arena, page, "error");
+    long long start = answer_int(page, "logStartOffset");
+    if (strcmp(error, "HISTORY_CHANGED") == 0) {
+        partition_warn_of_loss(partition);
+        tail_jump(tail, partition, start);
+    } else if (strcmp(error, "HISTORY_UNKNOWN") == 0) {
+        tail_jump(tail, partition, from);
+    } else if (partition->next == from && from < partition->end) {
+        tail_jump(tail, partition, start > from && start < partition->end ? start : partition->end);
         terminal_note(
             "queenctl: warning: offsets %lld to %lld of partition %s are deleted or unreadable",
             from, partition->next - 1, partition->name);
@@ -206,7 +236,11 @@ static bool tail_resume(struct tail *tail, struct partition *partition)
             return false;
         replaced = answer_has(answer_first(client->answer, "entries"), "error");
     }
-    if (!replaced)
+    if (replaced && id != NULL && strcmp(id, partition->id) == 0)
+        partition_warn_of_loss(partition);
+    if (replaced)
+        tail_jump(tail, partition, partition->next);
+    else
         partition->next = shown;
     json_tree_add_int(tail->positions, partition->name, partition->next);
     json_tree_add_text(tail->ids, partition->name, partition->id);
@@ -219,11 +253,14 @@ static bool tail_show_new(struct tail *tail)
         struct partition *partition = &tail->partitions[i];
         if (!tail_resume(tail, partition))
             return false;
-        while (partition->next < partition->end) {
+        /* A partition that is as long as before can still have other messages. */
+        if (partition->next == partition->end && tail_mark(tail, partition) == NULL)
+            continue;
+        do {
             if (!tail_fetch(tail, partition) || !tail_print(tail))
                 return false;
             json_tree_add_int(tail->positions, partition->name, partition->next);
-        }
+        } while (partition->next < partition->end);
     }
     return true;
 }
@@ -244,8 +281,11 @@ static bool tail_follow(struct tail *tail)
 
 bool command_tail(struct client *client, const struct options *options)
 {
-    struct tail tail = {
-        .client = client, .options = options, .positions = json_tree_new(), .ids = json_tree_new()};
+    struct tail tail = {.client = client,
+                        .options = options,
+                        .positions = json_tree_new(),
+                        .ids = json_tree_new(),
+                        .marks = json_tree_new()};
     bool done = tail_list(&tail) &&
                 tail_show_last(&tail, (size_t)options_number(options, OPT_LINES, DEFAULT_LINES));
     if (done && options->value[OPT_FOLLOW])
@@ -258,5 +298,6 @@ bool command_tail(struct client *client, const struct options *options)
     arena_free(&tail.names);
     json_object_put(tail.positions);
     json_object_put(tail.ids);
+    json_object_put(tail.marks);
     return done;
 }

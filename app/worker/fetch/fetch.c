@@ -281,8 +281,8 @@ static bool entry_read_start(struct json_value offset, struct json_value last,
                              struct fetch_entry *entry, struct err *err)
 {
     if (json_present(last) && json_present(offset))
-        return err_set(err, "last cannot be combined with offset");
-    if (json_present(last))
+        input_ignore("last cannot be combined with offset, so it was ignored");
+    else if (json_present(last))
         return json_field_range(last, "last", 1, INT32_MAX, &entry->last, err);
     if (!json_field_int(offset, "offset", &entry->offset, err))
         return false;
@@ -297,12 +297,16 @@ static bool entry_read_previous(struct request *r, struct json_value value,
                                 struct fetch_entry *entry, struct err *err)
 {
     struct slice text = {0};
-    entry->has_previous = json_present(value);
-    if (!entry->has_previous)
+    if (!json_present(value))
         return true;
-    if (entry->offset < 1)
-        return err_set(err, "previousTs needs an offset of 1 or more, because it is the ts of the "
-                            "record before that offset");
+    if (entry->last > 0)
+        return err_set(err, "previousTs needs an offset, because it is the ts of the record "
+                            "before that offset");
+    if (entry->offset == 0) {
+        input_ignore("previousTs has no record before offset 0 to check, so it was ignored");
+        return true;
+    }
+    entry->has_previous = true;
     return json_field_text(value, "previousTs", request_arena(r), &text, err) &&
            timestamp_parse(text, "previousTs", &entry->previous_us, err);
 }

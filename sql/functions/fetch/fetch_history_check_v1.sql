@@ -28,20 +28,11 @@ begin
             where segment.end_offset >= p_offset
         ),
         (
-            select stored.last_created_at
+            select case p_offset
+                       when stored.last_offset then stored.last_created_at
+                       when stored.log_start - 1 then stored.last_deleted_at
+                   end
             from queen.log_partition_v1(p_partition_id) as stored
-            where stored.last_offset = p_offset
-        ),
-        (
-            select following.created_at
-            from (
-                select s.created_at
-                from queen.log_segments s
-                where s.partition_id = p_partition_id and s.base_offset > p_offset
-                order by s.base_offset
-                limit 1
-            ) as following
-            where following.created_at <= p_ts
         ));
     return case
         when v_stored is null then 'HISTORY_UNKNOWN'

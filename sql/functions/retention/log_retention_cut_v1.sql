@@ -20,6 +20,7 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_end bigint;
+    v_last_deleted_at timestamptz;
 begin
     segments := 0;
     messages := 0;
@@ -53,11 +54,14 @@ begin
     with gone as (
         delete from queen.log_segments s
         where s.partition_id = p_partition_id and s.base_offset <= v_end and queen.storage_pace_v1(length(s.blob))
-        returning s.end_offset - s.base_offset + 1 as frames
+        returning s.end_offset - s.base_offset + 1 as frames, s.created_at
     )
-    select count(*), sum(g.frames) into segments, messages from gone g;
+    select count(*), sum(g.frames), max(g.created_at)
+    into segments, messages, v_last_deleted_at
+    from gone g;
     update queen.log_partitions p
     set log_start = v_end + 1,
+        last_deleted_at = v_last_deleted_at,
         oldest_live_at = (select s.created_at from queen.log_segments s
                           where s.partition_id = p_partition_id order by s.base_offset limit 1)
     where p.ctid = (select r.place from queen.log_partition_row_v1(p_partition_id) as r);

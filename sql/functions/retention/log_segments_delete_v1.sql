@@ -12,27 +12,43 @@ create or replace function queen.log_segments_delete_v1(
 )
 language plpgsql
 as $$
+declare
+    v_last_deleted_at jsonb; -- by partition id
 begin
-    delete from queen.log_segments s
-    where queen.storage_pace_v1(length(s.blob))
-      and s.ctid = any (array(
-              select t.place
-              from (
-                  select x.place, sum(x.bytes) over (rows unbounded preceding) - x.bytes as before
-                  from unnest(p_partition_ids, p_uptos) as u (id, upto)
-                  cross join lateral (
-                      select y.ctid as place, length(y.blob) as bytes
-                      from queen.log_segments y
-                      where y.partition_id = u.id and y.base_offset <= u.upto
-                      order by y.base_offset
-                  ) as x
-                  limit 10 * p_step
-              ) as t
-              where (t.before > p_step * 40000) is not true
-          ));
+    with gone as (
+        delete from queen.log_segments s
+        where queen.storage_pace_v1(length(s.blob))
+          and s.ctid = any (array(
+                  select t.place
+                  from (
+                      select x.place,
+                             sum(x.bytes) over (rows unbounded preceding) - x.bytes as before
+                      from unnest(p_partition_ids, p_uptos) as u (id, upto)
+                      cross join lateral (
+                          select y.ctid as place, length(y.blob) as bytes
+                          from queen.log_segments y
+                          where y.partition_id = u.id and y.base_offset <= u.upto
+                          order by y.base_offset
+                      ) as x
+                      limit 10 * p_step
+                  ) as t
+                  where (t.before > p_step * 40000) is not true
+              ))
+        returning s.partition_id, s.created_at
+    )
+    select jsonb_object_agg(newest.partition_id, newest.created_at)
+    into v_last_deleted_at
+    from (
+        select gone.partition_id, max(gone.created_at) as created_at
+        from gone
+        group by gone.partition_id
+    ) as newest;
     with moved as (
         update queen.log_partitions p
-        set log_start = coalesce(h.base_offset, p.last_offset + 1), oldest_live_at = h.created_at
+        set log_start = coalesce(h.base_offset, p.last_offset + 1),
+            oldest_live_at = h.created_at,
+            last_deleted_at = coalesce(
+                (v_last_deleted_at ->> p.id::text)::timestamptz, p.last_deleted_at)
         from unnest(p_partition_ids, p_uptos) as u (id, upto)
         cross join lateral queen.log_partition_v1(u.id) as earlier
         left join lateral queen.log_head_v1(u.id, 0) as h on true

@@ -2,9 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runScript } from '../../deploy/lib/script.mjs';
+import { forgetDeletionTimes } from '../../lib/internals/deletion_times.mjs';
 import { ageMessages, runSegmentExpiry } from '../../lib/internals/segments.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
+import { jsonLines, start } from '../ctl/program.mjs';
 
 describe('the mark of a reader', () => {
     const c = useQueen({ workers: 1 });
@@ -32,17 +34,19 @@ describe('the mark of a reader', () => {
         assert.deepEqual(await waiting, ['d']);
     });
 
-    it('is judged after its record is deleted, or said to be unknown', async () => {
+    it('is judged after a clear, but is unknown after one by 1.1.0', async () => {
         const queue = unique();
         for (const segment of ['ab', 'c']) await c.queen.push(queue, [...segment]);
         const [a, b, last] = await placesOf(queue);
         await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
         assert.deepEqual(await read([a, b, last, other(last)]), ['OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE', '', 'HISTORY_CHANGED']);
         await c.queen.push(queue, ['d']);
-        assert.deepEqual(await read([last, other(last, '2999-01-01T00:00:00Z'), other(last, null)]), ['HISTORY_UNKNOWN', 'HISTORY_CHANGED', 'd']);
+        assert.deepEqual(await read([last, other(last)]), ['d', 'HISTORY_CHANGED']);
+        await forgetDeletionTimes(c.instance, queue);
+        assert.deepEqual(await read([last, other(last, null)]), ['HISTORY_UNKNOWN', 'd']);
     });
 
-    it('is said to be unknown after retention', async () => {
+    it('is judged after retention', async () => {
         const queue = unique();
         await c.queen.push(queue, [...'ab']);
         await ageMessages(c.instance, queue, '2 days');
@@ -50,10 +54,10 @@ describe('the mark of a reader', () => {
         const [, b, last] = await placesOf(queue);
         await c.queen.configure(queue, { retentionEnabled: true, retentionSeconds: 86400 });
         await until(async () => await runSegmentExpiry(c.instance, queue) === 0, 'the old segment is deleted');
-        assert.deepEqual(await read([b, last]), ['HISTORY_UNKNOWN', '']);
+        assert.deepEqual(await read([b, other(b), last]), ['c', 'HISTORY_CHANGED', '']);
     });
 
-    it('is judged after a truncation inside a segment, but not after one at its end', async () => {
+    it('is judged after a truncation inside a segment, and after one at its end', async () => {
         const queue = unique();
         for (const segment of ['abc', 'd']) await c.queen.push(queue, [...segment], 'p');
         const [a, , third] = await placesOf(queue, 'p');
@@ -61,7 +65,7 @@ describe('the mark of a reader', () => {
         await truncate(1);
         assert.deepEqual(await read([a, other(a, '2999-01-01T00:00:00Z'), { queue, partition: 'p', last: 9 }]), ['bcd', 'HISTORY_CHANGED', 'bcd']);
         await truncate(3);
-        assert.deepEqual(await read([a, third]), ['OFFSET_OUT_OF_RANGE', 'HISTORY_UNKNOWN']);
+        assert.deepEqual(await read([a, third, other(third, '2020-01-01T00:00:00Z')]), ['OFFSET_OUT_OF_RANGE', 'd', 'HISTORY_CHANGED']);
     });
 
     it('is checked where a job partition takes over the offsets of Default', async () => {
@@ -75,7 +79,7 @@ describe('the mark of a reader', () => {
 
     it('is refused if it cannot be checked', async () => {
         const place = other({ queue: 'q', offset: 1 });
-        for (const fields of [{ previousTs: 'x' }, { previousTs: '' }, { previousTs: 5 }, { previousTs: {} }, { offset: 0 }, { offset: null, last: 1 }]) {
+        for (const fields of [{ previousTs: 'x' }, { previousTs: '' }, { previousTs: 5 }, { previousTs: {} }, { offset: null, last: 1 }]) {
             assertError(await send([{ ...place, ...fields }]), 400, /entry 0: .*previousTs/);
         }
     });
@@ -96,5 +100,25 @@ describe('the mark of a reader', () => {
             assert.deepEqual(await read([lost], { maxWaitMs: 30000 }), ['HISTORY_CHANGED']);
         }
         assert.deepEqual(await read([saved, other(lost, null)]), ['xyz', 'z']);
+    });
+
+    it('keeps queenctl tail from skipping messages after a restore', async (t) => {
+        const queue = unique(), archive = `${c.instance.runDir}/tail.dump`;
+        const push = (ids) => Promise.all(Object.entries(ids).map(([partition, own]) => c.queen.push(queue, [...own], partition)));
+        await push({ shorter: 'a', same: 'a', longer: 'a' });
+        runScript(c.instance, 0, ['backup', archive]);
+        await push({ shorter: 'bc', same: 'bc', longer: 'bc' });
+        const tail = start(c, ['tail', queue, '--follow', '--json']);
+        t.after(() => tail.child.kill('SIGKILL'));
+        const shown = () => ['shorter', 'same', 'longer'].map(
+            (name) => jsonLines(tail.out).filter(({ partition }) => partition === name).map((line) => line.transactionId).join(''));
+        await until(() => shown().every((ids) => ids === 'abc'), 'tail shows the first messages');
+        await c.instance.down();
+        runScript(c.instance, 0, ['restore', archive]);
+        await c.instance.up();
+        await push({ shorter: 'z', same: 'yz', longer: 'xyz' });
+        await until(() => shown().every((ids) => ids.endsWith('z')), () => `tail shows the last messages: ${shown()}`);
+        assert.deepEqual(shown(), ['abcaz', 'abcayz', 'abcaxyz']);
+        await until(() => tail.err.match(/has lost messages/g)?.length === 3, () => `three warnings: ${tail.err}`);
     });
 });

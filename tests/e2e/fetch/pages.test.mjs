@@ -85,7 +85,6 @@ describe('a page of a fetch', () => {
     it('refuses a bad last, and warns of a bad limit', async () => {
         const queue = await filled();
         for (const last of [0, -1, 1.5, 'all', true, 2 ** 31]) assertError(await send([{ queue, last }]), 400, /entry 0: last /);
-        assertError(await send([{ queue, last: 1, offset: 0 }]), 400, /last cannot be combined with offset/);
         for (const limit of [0, -1, 1.5, 'all', 10001]) {
             const answer = await send([{ queue, offset: 0, limit }]);
             assert.equal(text(answer.json.entries[0]), 'abcdef>6 end');
@@ -93,5 +92,17 @@ describe('a page of a fetch', () => {
         }
         const body = JSON.stringify({ entries: [{ queue, offset: 0, limit: 0 }] });
         assertError(await c.queen.request('POST', '/api/v1/fetch', { body, headers: { Prefer: 'handling=strict' } }), 400, /limit must be/);
+    });
+
+    it('ignores last beside an offset, and previousTs at offset 0, with a warning', async () => {
+        const queue = await filled();
+        for (const field of [{ last: 1 }, { last: 'all' }, { previousTs: '2020-01-01T00:00:00Z' }]) {
+            const entries = [{ queue, offset: 0, ...field }], warning = new RegExp(`${Object.keys(field)} .*ignored`);
+            const answer = await send(entries);
+            assert.deepEqual(answer.json.entries?.map(text), ['abcdef>6 end']);
+            assert.match(answer.headers['queen-warning'], warning);
+            const strict = { body: JSON.stringify({ entries }), headers: { Prefer: 'handling=strict' } };
+            assertError(await c.queen.request('POST', '/api/v1/fetch', strict), 400, warning);
+        }
     });
 });
