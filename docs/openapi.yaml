@@ -6546,8 +6546,7 @@ components:
         The item is stored only at this offset, and the request's later items for its partition only directly behind it; see api.md#conditional-appends.
         In a queue that makes jobs or has the option spread, the item needs a partition other than Default.
     ExpectedPartitionId:
-      type: [string, 'null']
-      format: uuid
+      anyOf: [{type: string, format: uuid}, {type: 'null'}]
       description: >-
         The partitionId of a fetch or pop. It needs an expectedOffset in the same item. If the partition has another id or does not exist, the request gets 409 partition_replaced.
         A host of 1.1.0 ignores it with a warning.

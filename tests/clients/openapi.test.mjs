@@ -47,7 +47,7 @@ const BEYOND_SCHEMA = [
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
-    'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'cause needs the state dead',
+    'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'cause needs the state dead', 'toOffset needs queue and partition',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call
@@ -94,6 +94,8 @@ async function worlds(queen) {
         const w = shares ? operator : await populate(caller(queen, headers));
         // These need a message that is not behind a lease.
         if (id.startsWith('pop') || id === 'deadLetterMessage') await w.ok('POST', '/api/v1/ack', ack(w));
+        // A job queue cannot be truncated.
+        if (id === 'truncatePartition') await w.ok('POST', '/api/v1/configure', { queue: w.queue, options: { leaseScope: 'partition' } });
         result[id] = { headers, stored: stored(w, operation) };
     }
     return result;
