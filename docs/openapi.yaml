@@ -1963,6 +1963,7 @@ paths:
                   highWatermark: {type: integer, description: The offset of the next push.}
                   unfinished: {$ref: '#/components/schemas/UnfinishedGroups'}
                   deadLettersKept: {type: integer, description: Dead letters of messages before beforeOffset.}
+        '404': {$ref: '#/components/responses/NotFound'}
         '409':
           description: A group or reader is behind, the partition has another id, or the queue is protected.
           content:
