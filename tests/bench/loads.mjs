@@ -26,14 +26,17 @@ export const LOADS = [
 ];
 export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
 
-/** A selected load needs the earlier ones with its prefix, which fill its queue. */
-export const SELECTED_LOADS = LOADS.filter(({ options: { prefix } }, i) => LOADS.slice(i).some(({ name, options }) => name && isSelected(name) && options.prefix === prefix));
+/** A wanted load needs the earlier ones with its prefix, which fill its queue. @param {(name: string) => boolean} isWanted */
+const withFilling = (isWanted) => LOADS.filter(({ options: { prefix } }, i) => LOADS.slice(i).some(({ name, options }) => name && isWanted(name) && options.prefix === prefix));
+export const SELECTED_LOADS = withFilling(isSelected);
 
 export const LATENCY_LOADS = [200, 2000].filter((rate) => isSelected(`latency at ${rate}`))
   .map((rate) => ({ scenario: 'cycle', prefix: `at${rate}`, queues: 20, connections: 100, rate }));
 
 export const QUEEN = 'Queen';
 const DELAYED = 'Queen, delayed';
+/** Queen with QUEEN_CONSUME_FAST, and the load that shows it. */
+export const FAST = { broker: 'Queen, consume fast', load: 'pop 1 + ack' };
 
 export function reportLoad(broker, load, { rate, cores, mib, walBytes }) {
   const wal = walBytes === undefined ? [] : [round(walBytes)];
@@ -80,7 +83,13 @@ async function runLatencies(instance) {
 }
 
 export const latency = () => onInstance({}, runLatencies);
-export const queenLoads = () => onInstance({}, (instance) => runLatencies(instance).then(() => runLoads(QUEEN, instance)));
+
+export async function queenLoads() {
+  await onInstance({}, (instance) => runLatencies(instance).then(() => runLoads(QUEEN, instance)));
+  if (!isSelected(FAST.load)) return;
+  const loads = withFilling((name) => name === FAST.load);
+  await onInstance({ env: { QUEEN_CONSUME_FAST: 'true' } }, (instance) => runLoads(FAST.broker, instance, { loads }));
+}
 
 /** A loopback relay that holds back everything sent to the server. @param {net.NetConnectOpts} address */
 export async function startDelay(address) {

@@ -6,7 +6,7 @@ import { chart } from './chart.mjs';
 import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { headline } from './headline.mjs';
 import { LANGUAGES } from './libraries.mjs';
-import { LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
+import { FAST, LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { BROKER_LOADS } from './published.mjs';
 import { ratio, Results, rounded, show } from './results.mjs';
@@ -32,8 +32,14 @@ const libraries = Object.entries(LANGUAGES).map(([language, { systems }]) => (re
   onBothDisks(results, (disk) => disk.distinct(language).map(([load]) => (
     withRatios([load, ...systems.map((system) => disk.medians(language, load, system)[0])]))))));
 
+/** Adds the row of QUEEN_CONSUME_FAST below that of the default. @param {Results} disk */
+const ratesWithFast = (disk) => rates(disk).flatMap((row) => {
+  const [load, , ...theirs] = row;
+  return load === FAST.load ? [row, [`${load}, fast pops`, disk.load(FAST.broker, load).rate, ...theirs]] : [row];
+});
+
 /** @type {Table} */
-const throughput = (results) => results.table('Loads', ['load', ...BROKERS], onBothDisks(results, rates).map(withRatios));
+const throughput = (results) => results.table('Loads', ['load', ...BROKERS], onBothDisks(results, ratesWithFast).map(withRatios));
 
 /** @type {Table} */
 const latency = (results) => results.table('Latency', ['broker', ...WAIT, 'slow disk: median', 'p99'], BROKERS.map((broker) => (

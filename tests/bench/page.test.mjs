@@ -6,7 +6,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { checkout } from '../lib/instance.mjs';
 import { headline as headlineOf } from './headline.mjs';
-import { QUEEN } from './loads.mjs';
+import { FAST, QUEEN } from './loads.mjs';
 import { writePages } from './page.mjs';
 import { SECTIONS } from './published.mjs';
 import { sectionOf } from './sections.mjs';
@@ -41,6 +41,15 @@ describe('the performance page', () => {
             '| push 1 | 12,000 | not measured | not measured | 24,000 (0.50×) |',
             '| push 1, slow disk | 3,000 | not measured | not measured | not measured |',
             'fsync 0.20–0.35 and 4.30 ms, 1.0–9.0% stolen.*',
+        ]);
+    });
+
+    it('shows fast pops below the default, against the same rates of the others', (t) => {
+        const rates = [[QUEEN, 2000], [FAST.broker, 4400], ['Valkey streams', 4000]];
+        const page = pageOf(t, rates.map(([broker, rate]) => rateOf(broker, 'pop 1 + ack', rate, SLOW)));
+        assert.deepEqual(page.match(/^\| pop 1 \+ ack.*slow disk.*/gm), [
+            '| pop 1 + ack, slow disk | 2,000 | not measured | not measured | 4,000 (0.50×) |',
+            '| pop 1 + ack, fast pops, slow disk | 4,400 | not measured | not measured | 4,000 (1.1×) |',
         ]);
     });
 
