@@ -46,6 +46,8 @@ void committer_add(struct committer *c, const struct ack_record *record, struct 
     bool sealed = b != NULL && b == committer_first(c) &&
                   (c->sealed || (c->busy && record->queue_length > 0 && !b->leases));
     c->pending++;
+    pacer_arrived(&c->pacer, 1);
+    loop_task_queue(c->loop, &c->flush);
     if (b != NULL && !sealed && fold_add(b, record, tail))
         return;
     b = fold_batch_new();
@@ -106,6 +108,7 @@ static void committer_answer(const struct fold_waiter *w, enum ack_verdict verdi
 {
     struct committer *c = owner;
     c->pending--;
+    c->answered++;
     struct verdict_record record = {.ticket = w->ticket,
                                     .worker_generation = w->worker_generation,
                                     .verdict = (uint16_t)verdict,
@@ -129,16 +132,29 @@ static void committer_again(struct loop_timer *timer)
     committer_submit(TABLE_OWNER(timer, struct committer, again));
 }
 
+/* Waiting for the clients of a finished batch helps only if their acks can join the next one. */
+static void committer_gather(struct committer *c, enum fold_kind finished)
+{
+    const struct fold_batch *next = committer_first(c);
+    bool can_join = next == NULL || (next->kind == finished && TAILQ_NEXT(next, link) == NULL);
+    if (can_join && pacer_gather(&c->pacer, c->answered))
+        slot_count(&c->counters->gather_waits, 1);
+}
+
 /* The first batch is answered whole. */
 static void committer_finish(struct committer *c)
 {
     struct fold_batch *b = committer_first(c);
+    enum fold_kind kind = b->kind;
     TAILQ_REMOVE(&c->batches, b, link);
     fold_batch_free(b);
     c->busy = c->sealed = c->unsettled = c->one_by_one = c->complained = false;
     c->tries = 0;
-    if (!c->closing)
-        c->idle(c->owner);
+    if (c->closing)
+        return;
+    c->idle(c->owner); /* first: the acks that it reads now are not from returning clients */
+    committer_gather(c, kind);
+    pacer_ended(&c->pacer);
 }
 
 /* In one-by-one mode: on to the next row without an answer. Otherwise, or with none left: done. */
@@ -271,19 +287,24 @@ static void committer_done(struct pg_job *job, const struct pg_outcome *outcome)
     committer_next(c);
 }
 
+static void committer_flush(struct loop_task *task)
+{
+    struct committer *c = TABLE_OWNER(task, struct committer, flush);
+    if (c->busy || committer_first(c) == NULL || !pacer_is_due(&c->pacer))
+        return;
+    c->busy = true;
+    c->answered = 0;
+    pacer_started(&c->pacer);
+    committer_submit(c);
+}
+
 void committer_init(struct committer *c)
 {
+    c->flush.run = committer_flush;
+    pacer_init(&c->pacer, c->loop, &c->flush);
     c->job = (struct pg_job){.build = committer_build, .done = committer_done};
     c->again.fire = committer_again;
     TAILQ_INIT(&c->batches);
-}
-
-void committer_flush(struct committer *c)
-{
-    if (c->busy || committer_first(c) == NULL)
-        return;
-    c->busy = true;
-    committer_submit(c);
 }
 
 void committer_close(struct committer *c)

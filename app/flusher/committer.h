@@ -5,6 +5,7 @@
 #include "flusher/fold.h"
 #include "flusher/verdict.h"
 #include "pg/lane.h"
+#include "pg/pacer.h"
 
 struct committer {
     /* Set by the owner, before committer_init(). */
@@ -30,18 +31,19 @@ struct committer {
     bool one_by_one; /* ... and its rows are tried one at a time, from `row` on */
     size_t row;
     bool complained; /* ... and its first failure was logged */
+    size_t answered; /* ... and this many of its acks have a verdict */
     struct pg_job job;
     struct loop_timer again;
-    unsigned tries; /* of its first batch: pg_retry_ms() */
+    unsigned tries;         /* of its first batch: pg_retry_ms() */
+    struct loop_task flush; /* at the end of a round: sends what has gathered */
+    struct pacer pacer;
 };
 
 void committer_init(struct committer *c);
 
-/* Adds a record: to a batch that is not sealed, or to a new one. */
+/* Adds a record: to a batch that is not sealed, or to a new one. The first batch is sent at the end
+ * of a round, when none is in flight and the pacer agrees. */
 void committer_add(struct committer *c, const struct ack_record *record, struct slice tail);
-
-/* Sends the next batch when there is one and none is in flight. */
-void committer_flush(struct committer *c);
 
 /* After pg_lane_free(): answers what is left, with "not tried" or, where an earlier try may have
  * committed, "unknown". */

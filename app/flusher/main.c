@@ -33,7 +33,6 @@ struct flusher {
     struct slot slot;
     struct intake *intake;
     struct committer committer;
-    struct loop_task flush; /* at the end of a round: sends what has gathered */
     struct loop_timer heartbeat, summary, drain_limit;
     uint64_t swept_at_ms;
     struct loop_io signals;
@@ -41,11 +40,6 @@ struct flusher {
     bool may_hang; /* a heartbeat has met the commit that is on its way */
     bool stopping;
 };
-
-static void flusher_flush_task(struct loop_task *task)
-{
-    committer_flush(&TABLE_OWNER(task, struct flusher, flush)->committer);
-}
 
 static void flusher_read_on(struct flusher *f)
 {
@@ -62,7 +56,6 @@ static bool flusher_take(const struct ack_record *record, struct slice tail, voi
     struct flusher *f = owner;
     slot_count(&f->slot.counters->flusher_requests, 1);
     committer_add(&f->committer, record, tail);
-    loop_task_queue(f->loop, &f->flush);
     if (f->committer.pending >= PENDING_MAX && !f->flooded) {
         f->flooded = true;
         logger_warn("ack-fusion", "too many acks wait for PostgreSQL: reading no more for now");
@@ -81,7 +74,6 @@ static void flusher_idle(void *owner)
 {
     struct flusher *f = owner;
     f->may_hang = false;
-    loop_task_queue(f->loop, &f->flush);
     flusher_read_on(f);
     flusher_stop_when_drained(f);
 }
@@ -143,7 +135,6 @@ static void flusher_signal(struct loop_io *io, uint32_t events)
     f->stopping = true;
     intake_stop(f->intake);
     loop_timer_set(f->loop, &f->drain_limit, loop_now_ms(f->loop) + DRAIN_MS);
-    committer_flush(&f->committer);
     flusher_stop_when_drained(f);
 }
 
@@ -189,7 +180,6 @@ static bool flusher_start(struct flusher *f, struct err *err)
     f->committer.lane = pg_lane_new(f->loop, &lane);
     pg_lane_warm(f->committer.lane);
     committer_init(&f->committer);
-    f->flush.run = flusher_flush_task;
     f->heartbeat.fire = flusher_heartbeat;
     f->summary.fire = flusher_summary;
     f->drain_limit.fire = flusher_drain_limit;

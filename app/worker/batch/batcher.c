@@ -25,7 +25,7 @@ struct batch_load {
 
 static struct loop *batcher_loop(const struct batcher *batcher)
 {
-    return batcher->pacer.w->loop;
+    return batcher->pacer.loop;
 }
 
 static struct batch_list *list_of(const struct batch_member *m)
@@ -230,7 +230,7 @@ void batcher_add(struct batcher *batcher, struct worker *w, struct batch_member 
     if (batcher->task.run == NULL) {
         batcher->task.run = batcher_run;
         batcher->tick.fire = batcher_tick;
-        pacer_init(&batcher->pacer, w, NULL, &batcher->task);
+        pacer_init(&batcher->pacer, w->loop, &batcher->task);
     }
     bool large = m->bytes > MEMBER_MAX_BYTES || m->mark_count > MEMBER_MAX_MARKS;
     m->alone |= (large && !batcher->bulk) || m->kv_count > batcher->max_kv_count;

@@ -15,7 +15,8 @@
 #define WORKER_BATCHER_H
 
 #include "base/arena.h"
-#include "worker/batch/pacer.h"
+#include "pg/pacer.h"
+#include "worker/core/worker.h"
 
 enum {
     BATCH_MAX_MEMBERS = 128,

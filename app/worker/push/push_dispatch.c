@@ -66,7 +66,7 @@ static void push_tell_waiting(struct push_fusion *fusion)
 static bool push_may_fire(struct push_fusion *fusion)
 {
     return (fusion->waiting_bytes >= FLUSH_FULL_BYTES && pg_lane_has_idle(fusion->w->push_lane)) ||
-           pacer_may_start(&fusion->pacer);
+           pacer_may_start(&fusion->pacer, fusion->w->push_lane);
 }
 
 void push_dispatch(struct worker *w)

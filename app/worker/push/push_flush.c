@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "pg/retry.h"
+#include "worker/batch/gather.h"
 #include "worker/pop/claim/pop_handover.h"
 #include "worker/push/push_originals.h"
 #include "worker/push/push_spool.h"
@@ -303,7 +304,7 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < stored[i]->count; k++)
             requests += stored[i]->items[k] == stored[i]->items[k]->request->items;
-    pacer_gather(&w->push->pacer, PACER_PUSH, requests);
+    worker_gather(w, &w->push->pacer, SHARED_PUSHES, requests);
     push_flush_free(flush);
     /* PostgreSQL works on the next flush while these are answered. */
     w->push->fire_task.run(&w->push->fire_task);

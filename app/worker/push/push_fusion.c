@@ -308,7 +308,7 @@ void push_fusion_start(struct worker *w)
     fusion->w = w;
     fusion->partitions.equal = push_partition_equal;
     TAILQ_INIT(&fusion->ready);
-    pacer_init(&fusion->pacer, w, &w->push_lane, &fusion->fire_task);
+    pacer_init(&fusion->pacer, w->loop, &fusion->fire_task);
     fusion->expiry_timer.fire = push_expire;
     w->push = fusion;
 }

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_FUSION_H
 #define WORKER_PUSH_FUSION_H
 
-#include "worker/batch/pacer.h"
+#include "pg/pacer.h"
 #include "worker/push/push_settle.h"
 
 /* A segment to be: the items that will be one log_segments row. */

@@ -1,5 +1,5 @@
 /* Which requests with a key share a statement, and what follows when it stores nothing.
- * objects: worker/batch/batcher worker/batch/pacer */
+ * objects: worker/batch/batcher */
 #include "worker/batch/batcher.h"
 
 #include <setjmp.h>

@@ -1,7 +1,6 @@
-/* When a worker waits for more requests before it commits.
- * objects: worker/batch/pacer */
+/* When a worker waits for more requests before it commits. */
 #include "shm/layout.h"
-#include "worker/batch/pacer.h"
+#include "worker/batch/gather.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,15 +14,16 @@ static struct shm shm = {.turns = cells};
 static struct slot_counters counters;
 
 /* Arrivals that a worker waits for after one statement. */
-static size_t awaited(uint32_t slot, enum pacer_kind kind, size_t served, size_t arrived)
+static size_t awaited(uint32_t slot, enum shared_load kind, size_t served, size_t arrived)
 {
     struct worker w = {.shm = &shm, .slot.index = slot, .loop = loop_new()};
     w.slot.counters = &counters;
     struct loop_task task = {0};
     struct pacer pacer = {0};
-    pacer_init(&pacer, &w, &w.push_lane, &task);
+    pacer_init(&pacer, w.loop, &task);
     pacer_started(&pacer);
-    pacer_gather(&pacer, kind, served);
+    pacer.alone = false; /* so that a pause of this test does not count as a slow commit */
+    worker_gather(&w, &pacer, kind, served);
     pacer_arrived(&pacer, arrived);
     loop_task_cancel(w.loop, &task);
     loop_free(w.loop);
@@ -33,25 +33,24 @@ static size_t awaited(uint32_t slot, enum pacer_kind kind, size_t served, size_t
 static void only_workers_that_share_a_load_wait(void **state)
 {
     (void)state;
-    assert_int_equal(awaited(0, PACER_PUSH, 10, 0), 0);
-    assert_int_equal(awaited(0, PACER_PUSH, 10, 0), 0);
-    assert_int_equal(awaited(1, PACER_CLAIM, 10, 0), 0);
-    assert_int_equal(awaited(1, PACER_PUSH, 10, 3), 7);
-    assert_int_equal(awaited(0, PACER_PUSH, 10, 12), 0);
-    assert_int_equal(awaited(1, PACER_PUSH, 1, 0), 0);   /* a light load */
-    assert_int_equal(awaited(0, PACER_PUSH, 100, 0), 0); /* a large batch */
+    assert_int_equal(awaited(0, SHARED_PUSHES, 10, 0), 0);
+    assert_int_equal(awaited(0, SHARED_PUSHES, 10, 0), 0);
+    assert_int_equal(awaited(1, SHARED_CLAIMS, 10, 0), 0);
+    assert_int_equal(awaited(1, SHARED_PUSHES, 10, 3), 7);
+    assert_int_equal(awaited(0, SHARED_PUSHES, 10, 12), 0);
+    assert_int_equal(awaited(1, SHARED_PUSHES, 1, 0), 0);   /* a light load */
+    assert_int_equal(awaited(0, SHARED_PUSHES, 100, 0), 0); /* a large batch */
 }
 
 static void waiting_ends_with_the_load(void **state)
 {
     (void)state;
-    struct worker w = {.shm = &shm, .slot.counters = &counters};
-    struct pacer pacer = {.w = &w};
+    struct pacer pacer = {0};
     pacer_shared(&pacer);
-    pacer_gather(&pacer, PACER_PUSH, 30);
+    pacer_gather(&pacer, 30);
     assert_int_equal(pacer.expected, 30);
     pacer_arrived(&pacer, 1);
-    pacer_gather(&pacer, PACER_PUSH, 1);
+    pacer_gather(&pacer, 1);
     assert_int_equal(pacer.expected, 0);
 }
 

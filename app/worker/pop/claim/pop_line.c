@@ -15,7 +15,7 @@ struct pop_queue {
 static void lines_recheck_memory(struct loop_timer *timer)
 {
     const struct pop_lines *lines = TABLE_OWNER(timer, struct pop_lines, room_timer);
-    pop_lines_wake(lines->by_id[POP_LINE_LARGE].pacer.w->pop);
+    pop_lines_wake(lines->by_id[POP_LINE_LARGE].w->pop);
 }
 
 void pop_lines_start(struct pop_engine *engine)
@@ -29,7 +29,8 @@ void pop_line_init(struct pop_engine *engine, enum pop_line_id id,
 {
     struct pop_line *line = pop_line_of(engine, id);
     line->fire_task.run = fire;
-    pacer_init(&line->pacer, engine->w, &engine->w->pop_lane, &line->fire_task);
+    line->w = engine->w;
+    pacer_init(&line->pacer, engine->w->loop, &line->fire_task);
 }
 
 enum pop_line_id pop_line_for_step(enum pop_step step)
@@ -107,7 +108,7 @@ struct pop_call *pop_line_next(const struct pop_line *line)
 
 bool pop_line_may_fire(struct pop_line *line)
 {
-    struct pop_engine *engine = line->pacer.w->pop;
+    struct pop_engine *engine = line->w->pop;
     if (line->calls == 0)
         return false;
     for (size_t i = 0; i < SENDING_LINES; i++) {
@@ -116,7 +117,7 @@ bool pop_line_may_fire(struct pop_line *line)
             other->fire_task.run(&other->fire_task);
     }
     /* One of them may have let this line fire in its turn, and emptied it. */
-    return line->calls > 0 && pacer_may_start(&line->pacer) &&
+    return line->calls > 0 && pacer_may_start(&line->pacer, line->w->pop_lane) &&
            (line != pop_line_of(engine, POP_LINE_LARGE) || pop_size_has_room(engine));
 }
 

@@ -4,7 +4,7 @@
 #ifndef WORKER_POP_LINE_H
 #define WORKER_POP_LINE_H
 
-#include "worker/batch/pacer.h"
+#include "pg/pacer.h"
 #include "worker/pop/pop.h"
 
 enum pop_line_id {
@@ -17,6 +17,7 @@ enum pop_line_id {
 };
 
 struct pop_line {
+    struct worker *w;
     struct fair_queue tenants; /* those with calls; their entries are their queues */
     struct fair_queue queues;  /* their entries are the calls */
     size_t calls;

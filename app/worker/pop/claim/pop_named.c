@@ -2,6 +2,7 @@
 #include "worker/pop/claim/pop_named.h"
 
 #include "base/logger.h"
+#include "worker/batch/gather.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_bind.h"
 #include "worker/pop/claim/pop_board.h"
@@ -134,7 +135,7 @@ static void named_done(struct pg_job *job, const struct pg_outcome *outcome)
     struct pop_line *line = pop_line_of(claim->engine, POP_LINE_BOARD);
     const PGresult *r = outcome->result;
     int row = 0, rows = r == NULL ? 0 : PQntuples(r);
-    pacer_gather(&line->pacer, PACER_CLAIM, claim->count);
+    worker_gather(line->w, &line->pacer, SHARED_CLAIMS, claim->count);
     pacer_ended(&line->pacer);
     /* PostgreSQL works on the next claims while these are answered. */
     line->fire_task.run(&line->fire_task);
@@ -214,7 +215,7 @@ static void named_add(struct named_claim *claim, struct pop_call *call)
 
 static void named_send(struct pop_line *line)
 {
-    struct worker *w = line->pacer.w;
+    struct worker *w = line->w;
     struct named_claim *claim = mem_zalloc(sizeof *claim);
     struct pop_call *call;
     size_t largest = 0;
@@ -240,7 +241,7 @@ static void named_send(struct pop_line *line)
 static void named_fire(struct loop_task *task)
 {
     struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
-    struct pop_engine *engine = line->pacer.w->pop;
+    struct pop_engine *engine = line->w->pop;
     pop_refresh_send(engine); /* first, or a steady flow of claims would leave it no connection */
     while (pop_line_may_fire(line))
         named_send(line);

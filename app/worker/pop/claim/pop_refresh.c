@@ -138,7 +138,7 @@ static void refresh_done(struct pg_job *job, const struct pg_outcome *outcome)
 static void refresh_line_fire(struct loop_task *task)
 {
     const struct pop_line *line = TABLE_OWNER(task, struct pop_line, fire_task);
-    const struct pop_engine *engine = line->pacer.w->pop;
+    const struct pop_engine *engine = line->w->pop;
     struct pop_call *call;
     while ((call = pop_line_next(line)) != NULL &&
            call->attempt.refresh_serial <= engine->refresh->answered)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "worker/batch/gather.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_board.h"
 #include "worker/pop/claim/pop_labels.h"
@@ -120,7 +121,7 @@ static void search_report_rows(struct pop_search *search, const PGresult *r)
         return;
     }
     if (PQntuples(r) > 0 && !pg_is_null(r, 0, POP_PARTITION_ID) && pop_row_is_job(r, 0))
-        pacer_gather(&search->line->pacer, PACER_CLAIM, search->count);
+        worker_gather(only->w, &search->line->pacer, SHARED_CLAIMS, search->count);
     size_t reported = 0;
     for (int first = 0, last; first < PQntuples(r); first = last, reported++) {
         size_t i = (size_t)pg_get_int4(r, first, POP_CLAIM) - 1;
@@ -218,7 +219,7 @@ static void search_add(struct pop_search *search, struct pop_call *call)
 
 static void search_submit(struct pop_search *search)
 {
-    struct worker *w = search->line->pacer.w;
+    struct worker *w = search->line->w;
     WORKER_COUNT(w, pop_claims, search->count);
     pg_lane_submit(w->pop_lane, &search->job);
 }
@@ -235,7 +236,7 @@ static void search_repeat_alone(const struct pop_search *search)
 
 static void search_send(struct pop_line *line)
 {
-    struct pop_engine *engine = line->pacer.w->pop;
+    struct pop_engine *engine = line->w->pop;
     size_t most = line == pop_line_of(engine, POP_LINE_SEARCH) ? POP_SEARCH_MAX : 1;
     size_t count = 0, largest = 0;
     struct pop_search *search = NULL;

@@ -58,7 +58,7 @@ static struct slice pop_call_from(const struct pop_call *call, char text[FROM_SI
 
 static void search_bind_bytes(const struct pop_search *search, struct pg_params *params)
 {
-    const struct worker *w = search->line->pacer.w;
+    const struct worker *w = search->line->w;
     if (search->line == pop_line_of(w->pop, POP_LINE_LARGE)) {
         pg_param_null(params);
         pg_param_int4(params, pop_size_cut(w->pop));
