@@ -15,8 +15,7 @@ struct committer {
     struct shm *shm;
     struct slot_counters *counters;
     uint64_t patience_ms; /* from a batch's first ack on: then it is answered, tried or not */
-    /* Called when a batch is answered: there may be a next one, and room for more records. Not
-     * called while closing. */
+    /* Called when a batch is answered, unless closing: there may be room for more records. */
     void (*idle)(void *owner);
     void *owner;
 

@@ -114,13 +114,20 @@ void pacer_started(struct pacer *f)
     loop_timer_cancel(f->loop, &f->timer);
 }
 
+void pacer_missed(struct pacer *f)
+{
+    f->missed = true;
+}
+
 void pacer_ended(struct pacer *f)
 {
-    /* An early start failed if it kept later requests from a connection for half a commit. */
+    /* An early start failed if it kept later requests from a connection for half a commit, or if
+       it missed what the statement beside it may have locked. */
+    bool starved = f->starved_at_us != 0 && clock_mono_us() >= f->starved_at_us + f->commit_us / 2;
     if (!trial_skips(&f->overlap) && f->in_flight > 1)
-        trial_judge(&f->overlap,
-                    f->starved_at_us == 0 || clock_mono_us() < f->starved_at_us + f->commit_us / 2);
+        trial_judge(&f->overlap, !starved && !f->missed);
     f->starved_at_us = 0;
+    f->missed = false;
     f->in_flight--;
     loop_task_queue(f->loop, f->task);
 }

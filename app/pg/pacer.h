@@ -37,11 +37,12 @@ struct pacer {
 
     struct pacer_trial overlap;
     uint64_t starved_at_us; /* since when a request has found no connection; 0 if none has */
+    bool missed;            /* see pacer_missed() */
 
     struct pacer_trial convoy;
     size_t answered;      /* the requests whose clients are awaited; 0 outside that trial */
     size_t expected;      /* arrivals that end the wait */
-    uint64_t patience_us; /* of a wait that begins when there is something to send */
+    uint64_t patience_us; /* the length of a wait that begins once there is something to send */
     uint64_t gather_until_us;
 };
 
@@ -55,6 +56,8 @@ MUST_CHECK bool pacer_is_due(struct pacer *f);
 /* Something is left to be sent: the task is queued when the next statement may start. */
 void pacer_ask(struct pacer *f);
 void pacer_started(struct pacer *f);
+/* Before pacer_ended(): the statement has left a request unserved, perhaps because of a lock. */
+void pacer_missed(struct pacer *f);
 /* A statement counted by pacer_started() is over, retries included. */
 void pacer_ended(struct pacer *f);
 

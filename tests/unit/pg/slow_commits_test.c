@@ -26,6 +26,7 @@ struct load {
     uint64_t think_us;    /* after this time */
     uint64_t interval_us; /* or else requests come at this pace */
     bool busy_disk;       /* somebody else always waits for an fsync */
+    bool one_lock;        /* a statement beside another gets nothing, and is repeated */
 };
 
 struct statement {
@@ -39,7 +40,7 @@ static struct simulation {
     uint64_t now_us, fsync_ends_us;
     struct statement statements[CONNECTIONS];
     uint64_t returns_at_us[CLIENTS_MAX]; /* 0: the client waits for its answer */
-    size_t waiting, open, served;
+    size_t waiting, open, served, misses;
 } sim;
 
 uint64_t clock_mono_us(void)
@@ -96,6 +97,20 @@ static void answer(const struct load *load, struct statement *statement, bool pa
     *statement = (struct statement){0};
 }
 
+static void start(const struct load *load)
+{
+    pacer_started(&sim.pacer);
+    if (load->one_lock && sim.pacer.in_flight > 1) {
+        sim.misses++;
+        pacer_missed(&sim.pacer);
+        pacer_ended(&sim.pacer);
+        return;
+    }
+    sim.statements[sim.statements[0].requests > 0] =
+        (struct statement){.requests = sim.waiting, .commits_at_us = sim.now_us + WORK_US};
+    sim.waiting = 0;
+}
+
 static void run_disk(const struct load *load, bool paced)
 {
     if (sim.now_us < sim.fsync_ends_us)
@@ -129,12 +144,8 @@ static uint64_t mean_wait_us(const struct load *load, bool paced)
                 arrive();
             }
         }
-        if (sim.waiting > 0 && pacer_may_start(&sim.pacer, NULL)) {
-            sim.statements[sim.statements[0].requests > 0] =
-                (struct statement){.requests = sim.waiting, .commits_at_us = sim.now_us + WORK_US};
-            sim.waiting = 0;
-            pacer_started(&sim.pacer);
-        }
+        if (sim.waiting > 0 && pacer_may_start(&sim.pacer, NULL))
+            start(load);
         waited_us += sim.open * TICK_US;
     }
     return waited_us / sim.served;
@@ -171,6 +182,14 @@ static void an_early_start_that_takes_the_last_connection_is_given_up(void **sta
     assert_in_range(wait_percent((struct load){.fsync_us = SLOW_US, .interval_us = 2000}), 1, 103);
 }
 
+static void an_early_start_that_meets_a_lock_is_given_up(void **state)
+{
+    (void)state;
+    struct load load = {.fsync_us = SLOW_US, .clients = 2, .think_us = 2000, .one_lock = true};
+    mean_wait_us(&load, true);
+    assert_in_range(sim.misses, 1, sim.served / 50);
+}
+
 static void a_wait_for_clients_that_do_not_return_is_given_up(void **state)
 {
     (void)state;
@@ -194,6 +213,7 @@ int main(void)
         cmocka_unit_test(convoys_merge_where_commits_are_slow),
         cmocka_unit_test(a_light_load_does_not_wait_for_the_statement_before_it),
         cmocka_unit_test(an_early_start_that_takes_the_last_connection_is_given_up),
+        cmocka_unit_test(an_early_start_that_meets_a_lock_is_given_up),
         cmocka_unit_test(a_wait_for_clients_that_do_not_return_is_given_up),
         cmocka_unit_test(fast_commits_keep_their_pace),
     };

@@ -129,6 +129,19 @@ static struct pop_claim named_failure(const struct named_claim *claim, size_t i,
     return (struct pop_claim){.status = CLAIM_FAILED};
 }
 
+/* A claim does not wait for locks. So it gets nothing beside another claim of a limited group. */
+static bool named_served_all(const struct named_claim *claim, const PGresult *r)
+{
+    int row = 0;
+    for (size_t i = 0; i < claim->count; i++) {
+        int first = row;
+        row = pop_rows_end(r, first, i);
+        if (row == first)
+            return false;
+    }
+    return true;
+}
+
 static void named_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct named_claim *claim = TABLE_OWNER(job, struct named_claim, job);
@@ -136,6 +149,8 @@ static void named_done(struct pg_job *job, const struct pg_outcome *outcome)
     const PGresult *r = outcome->result;
     int row = 0, rows = r == NULL ? 0 : PQntuples(r);
     worker_gather(line->w, &line->pacer, SHARED_CLAIMS, claim->count);
+    if (!named_served_all(claim, r))
+        pacer_missed(&line->pacer);
     pacer_ended(&line->pacer);
     /* PostgreSQL works on the next claims while these are answered. */
     line->fire_task.run(&line->fire_task);
