@@ -6843,9 +6843,9 @@ components:
           maxProperties: 1
           additionalProperties: false
           properties:
-            and: {type: array, minItems: 1, maxItems: 16, items: {type: [array, object]}, description: Entries as in the list of Conditions. All must hold.}
-            or: {type: array, minItems: 1, maxItems: 16, items: {type: [array, object]}, description: Such entries. At least one must hold.}
-            not: {type: [array, object], description: One such entry. It must not hold.}
+            and: {type: array, minItems: 1, maxItems: 16, items: {}, description: Entries as in the list of Conditions. All must hold.}
+            or: {type: array, minItems: 1, maxItems: 16, items: {}, description: Such entries. At least one must hold.}
+            not: {description: One such entry. It must not hold.}
     RateLimit:
       type: object
       required: [messages, perSeconds]
