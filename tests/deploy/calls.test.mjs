@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs'];
+const ONE_WAY_FOLDERS = ['worker/pop', 'worker/push', 'worker/sqs'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
