@@ -239,12 +239,6 @@ static const struct command commands[] = {
      "Options, groups, dead letters, timers and schedules stay. A protected queue needs "
      "--override.",
      remote_command},
-    {TASK_QUEUES, "truncate",
-     "QUEUE --partition NAME --before-offset N [--force] [--dry-run] [--yes] [--override]",
-     "Delete a partition's messages before an offset.\n"
-     "It refuses while a group or reader has not finished them, unless you add --force. A "
-     "protected queue needs --override.",
-     remote_command},
     {TASK_QUEUES, "erase", "QUEUE --partition NAME [--dry-run] [--yes] [--override]",
      "Erase all that Queen holds of one partition.\n"
      "That includes its dead letters, timers, schedules and traces. A protected queue needs "
@@ -255,6 +249,12 @@ static const struct command commands[] = {
      "That includes its groups, dead letters, timers and schedules. A protected queue needs "
      "--override.\n"
      "A queue that others read needs --force, which removes it from their sources.",
+     remote_command},
+    {TASK_QUEUES, "truncate",
+     "QUEUE --partition NAME --before-offset N [--force] [--dry-run] [--yes] [--override]",
+     "Delete a partition's messages before an offset.\n"
+     "It refuses while a group or reader has not finished them, unless you add --force. A "
+     "protected queue needs --override.",
      remote_command},
     {TASK_CHECK, "status", "[--json | --upgrade]",
      "Show processes, counters, the ack registry and the database.\n"

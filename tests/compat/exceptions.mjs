@@ -252,7 +252,7 @@ const ADDITIONS = [
         corrects: 'A fetch did not say that it is only a page. The test compares the whole entry.',
     },
     {
-        releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
+        releases: [...SEVENTH, '6036d3ea', '0395f1c3', '9f7c862c'], file: 'ctl/abbreviations', test: 'are listed for every HTTP command and every option in the help',
         error: "[…]+ [ + '--[…]' + ] - []", line: 35, corrects: "queenctl had fewer commands and options. The test compares the help with its release's list.",
     },
     ...[

@@ -30,7 +30,7 @@ describe('abbreviated options', () => {
 
     it('are listed for every HTTP command and every option in the help', async () => {
         const all = (await ctl(['--help'])).out.match(/(?<=^ {2})[a-z][a-z-]+/gm);
-        for (const command of all.slice(0, all.indexOf('delete') + 1)) {
+        for (const command of all.slice(0, all.indexOf('status'))) {
             const listed = commands.filter(({ words }) => words[0] === command).flatMap(({ options }) => options.map(({ name }) => `--${name}`));
             assert.deepEqual((await ctl([command, '--help'])).out.match(/--[a-z][a-z-]*/g).filter((name) => !listed.includes(name)), [], command);
         }
