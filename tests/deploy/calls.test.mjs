@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/pop', 'worker/push', 'worker/sqs'];
+const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
@@ -36,7 +36,7 @@ function callGraph(folder) {
 for (const folder of ONE_WAY_FOLDERS) {
   test(`the files of ${folder} do not call each other in a circle`, () => {
     const graph = callGraph(folder);
-    assert.ok([...graph.values()].some((used) => used.size > 0), 'nm shows no call between the files');
+    assert.ok(graph.size === 1 || [...graph.values()].some((used) => used.size > 0), 'nm shows no call between the files');
     assertNoCycle(graph);
   });
 }
