@@ -1,10 +1,20 @@
-/* What a keeper tells other hosts in one notification, and its words of 64 bits:
- *   queue                   there may be work in this queue (struct wake_record.queue)
- *   queue, GROUP, group     beside new messages, only that group has got anything, or with 0 none.
- *                           Polls of other groups that a pause or limit blocks then stay parked.
- *   the same, then EVENT, the partition in two words, last + 2, the number of takers + 1, the
- * takers a struct board_event Older hosts take the words that they do not know for queues that they
- * do not have. None of an event's own words is 0, which would mean every queue. */
+/* The hints that a keeper sends to other hosts in one notification, as words of 64 bits. Queues and
+ * groups are hashes, as in struct wake_record. A hint has one of three forms:
+ *
+ *   queue
+ *       Any group may have work in this queue. The queue 0 means every queue.
+ *
+ *   queue, HINT_GROUP_FOLLOWS, group
+ *       The queue may have new messages. Any other change concerns only this group, or none if it
+ *       is 0. So the polls of other groups stay parked if a pause or a limit blocks them.
+ *
+ *   queue, HINT_GROUP_FOLLOWS, group, HINT_EVENT_FOLLOWS, partition (two words), last + 2,
+ *   taker_count + 1, takers...
+ *       A struct board_event: a push, or the end of a lease.
+ *
+ * A host of an older release reads each word that it does not know as a queue, which it does not
+ * have. The additions keep `last` and `taker_count` from being 0, which would wake all its polls.
+ */
 #ifndef KEEPER_HINT_LIST_H
 #define KEEPER_HINT_LIST_H
 
