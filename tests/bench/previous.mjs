@@ -19,7 +19,6 @@ import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
 /** @typedef {Record<string, {now: Record<string, number>, before: Record<string, number>}[]>} Pairs of runs, by load */
 
-const RELEASED_LOADS = SELECTED_LOADS.filter(({ options }) => options.prefix !== 'next');
 const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
 
 /** The options of its instances. A release also brings its scripts and its nginx configuration. */
@@ -31,9 +30,6 @@ export async function previousBuild() {
   const { startInstance } = await import(path.join(tree, 'tests/lib/instance.mjs'));
   return { start: startInstance, env: { QUEEN_BUILD_DIR: path.join(tree, 'build') } };
 }
-
-/** @type {typeof batchedLoads} */
-const releasedLoads = (instance, seconds) => standardLoads(instance, seconds, { loads: RELEASED_LOADS });
 
 /** Yields each load's name and its figures on every instance. The instances take turns by load, because a machine changes its pace within a minute.
  * @param {typeof batchedLoads} loads @param {[string, import('../lib/instance.mjs').Instance][]} instances with their names @param {number} seconds */
@@ -54,7 +50,7 @@ async function* byTurns(loads, instances, seconds) {
 
 /** @param {object} options of the previous build @param {number} seconds @returns {Promise<Pairs>} */
 async function saturatedPairs(options, seconds) {
-  const selected = [RELEASED_LOADS.length > 0 && releasedLoads, AUTOPILOT_NAMES.some(isSelected) && autopilotLoads, BATCHED_NAMES.some(isSelected) && batchedLoads];
+  const selected = [SELECTED_LOADS.length > 0 && standardLoads, AUTOPILOT_NAMES.some(isSelected) && autopilotLoads, BATCHED_NAMES.some(isSelected) && batchedLoads];
   const byLoad = {};
   for (let i = 0; i < 2 * RUNS; i++) { // each build goes first equally often
     for (const loads of selected.filter(Boolean)) {
