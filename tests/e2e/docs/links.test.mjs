@@ -46,6 +46,14 @@ describe('the links of', () => {
         assert.deepEqual(manual.filter((page) => !linked.includes(page)), []);
     });
 
+    it("the users' manual lead to no README of the code, except a package's reference", () => {
+        const forContributors = ['docs/architecture.md', 'docs/development.md', 'docs/performance.md'];
+        const forUsers = /^(README\.md|docs\/.*|app\/clients\/\w+\/README\.md)$/;
+        const pages = ['README.md', ...pagesBelow('docs')].filter((page) => !forContributors.includes(page));
+        const links = pages.flatMap((page) => relativeLinksOf(page).map((link) => ({ page, file: targetOf(page, link).file })));
+        assert.deepEqual(links.filter(({ file }) => !forUsers.test(file)), []);
+    });
+
     it('docs/recipes/README.md reach every recipe', () => {
         const index = 'docs/recipes/README.md';
         const linked = [index, ...relativeLinksOf(index).map((link) => targetOf(index, link).file)];
