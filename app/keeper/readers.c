@@ -10,6 +10,7 @@
 #include "keeper/reader_batch.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
+#include "pg/sqlstate.h"
 #include "shm/sources.h"
 
 #include <stdlib.h>
@@ -178,7 +179,8 @@ static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome
 {
     struct readers *readers = readers_of(job);
     struct reader_batch *batch = &readers->batch;
-    if (outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, "QR001") != 0) {
+    if (outcome->status == PG_REFUSED &&
+        strcmp(outcome->sqlstate, SQLSTATE_READER_CLAIM_STALE) != 0) {
         batch->obstacle = "write_failed";
         (void)err_set(&batch->detail, "%s", outcome->text);
     }

@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/admission/admission.h"
 
@@ -70,10 +71,14 @@ static const struct {
     int status;
     const char *code;
 } coded_refusals[] = {
-    {"22R01", 400, "source_not_found"}, {"22R02", 400, "bad_source"},
-    {"22R03", 400, "route_loop"},       {"22R04", 400, "too_many_readers"},
-    {"22R05", 400, "bad_where"},        {"22R06", 403, "forbidden"},
-    {"22R07", 409, "has_readers"},      {"22I01", 400, "ignored_input"},
+    {SQLSTATE_SOURCE_NOT_FOUND, 400, "source_not_found"},
+    {SQLSTATE_BAD_SOURCE, 400, "bad_source"},
+    {SQLSTATE_ROUTE_LOOP, 400, "route_loop"},
+    {SQLSTATE_TOO_MANY_READERS, 400, "too_many_readers"},
+    {SQLSTATE_BAD_WHERE, 400, "bad_where"},
+    {SQLSTATE_SOURCE_FORBIDDEN, 403, "forbidden"},
+    {SQLSTATE_HAS_READERS, 409, "has_readers"},
+    {SQLSTATE_IGNORED_INPUT, 400, "ignored_input"},
 };
 
 static void admin_refused(struct admin_call *call, const struct pg_outcome *outcome)

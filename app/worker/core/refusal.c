@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/retry.h"
+#include "pg/sqlstate.h"
 #include "wire/json_write.h"
 
 #include <stdarg.h>
@@ -58,7 +59,7 @@ void refusal_from_outcome(struct refusal *out, const char *area, const struct pg
         refusal_from_text(out, area, 413, "payload_too_large", outcome->text);
     } else if (memcmp(outcome->sqlstate, "22", 2) == 0) {
         refusal_from_text(out, area, 400, bad, outcome->text);
-    } else if (strcmp(outcome->sqlstate, "QS001") == 0) {
+    } else if (strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) == 0) {
         char code[48];
         (void)snprintf(code, sizeof code, "%.*s", (int)strcspn(outcome->text, ":"), outcome->text);
         (void)refusal_set(out, 503, code, code, "%s", "");

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "fcgi/request_input.h"
 #include "log/cipher.h"
+#include "pg/sqlstate.h"
 #include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
@@ -372,7 +373,7 @@ static int check_render(struct admin_call *call, const PGresult *r, struct buf *
 static void apply_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     const struct apply_steps *steps = apply_of(&call->pg.job)->steps;
-    if (strcmp(outcome->sqlstate, "QS003") == 0 && !call->pg.unsettled)
+    if (strcmp(outcome->sqlstate, SQLSTATE_FIRST_TICK_PASSED) == 0 && !call->pg.unsettled)
         admin_call_next(call, steps->check.statement, steps->check.build, check_render);
     else
         schedule_write_fail(call, outcome);

@@ -2,6 +2,7 @@
 #include "worker/schedules/schedule_row.h"
 
 #include "base/clock.h"
+#include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/core/listing.h"
 #include "worker/core/payload.h"
@@ -93,7 +94,7 @@ void schedule_tell_keeper(struct worker *w, const PGresult *r)
 void schedule_write_fail(struct admin_call *call, const struct pg_outcome *outcome)
 {
     struct refusal refusal;
-    if (outcome->status != PG_REFUSED || strcmp(outcome->sqlstate, "QS001") != 0) {
+    if (outcome->status != PG_REFUSED || strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) != 0) {
         admin_call_fail(call, outcome);
         return;
     }

@@ -2,6 +2,7 @@
 #include "worker/sqs/queue_call.h"
 
 #include "base/clock.h"
+#include "pg/sqlstate.h"
 #include "worker/call/report.h"
 #include "worker/sqs/address.h"
 #include "worker/sqs/answer.h"
@@ -62,10 +63,13 @@ static void queue_call_fail(struct admin_call *admin, const struct pg_outcome *o
     static const struct {
         const char *sqlstate;
         enum sqs_error error;
-    } raised[] = {{"22Q01", SQS_INVALID_ATTRIBUTE_NAME},  {"22Q02", SQS_INVALID_ATTRIBUTE_VALUE},
-                  {"22Q03", SQS_INVALID_PARAMETER_VALUE}, {"22Q04", SQS_ACCESS_DENIED},
-                  {"22Q05", SQS_QUEUE_DOES_NOT_EXIST},    {"22Q06", SQS_QUEUE_NAME_EXISTS},
-                  {"22Q07", SQS_QUEUE_DELETED_RECENTLY}};
+    } raised[] = {{SQLSTATE_SQS_ATTRIBUTE_NAME, SQS_INVALID_ATTRIBUTE_NAME},
+                  {SQLSTATE_SQS_ATTRIBUTE_VALUE, SQS_INVALID_ATTRIBUTE_VALUE},
+                  {SQLSTATE_SQS_PARAMETER_VALUE, SQS_INVALID_PARAMETER_VALUE},
+                  {SQLSTATE_SQS_ACCESS_DENIED, SQS_ACCESS_DENIED},
+                  {SQLSTATE_SQS_QUEUE_MISSING, SQS_QUEUE_DOES_NOT_EXIST},
+                  {SQLSTATE_SQS_QUEUE_EXISTS, SQS_QUEUE_NAME_EXISTS},
+                  {SQLSTATE_SQS_QUEUE_DELETED, SQS_QUEUE_DELETED_RECENTLY}};
     for (size_t i = 0; !admin->pg.unsettled && i < sizeof raised / sizeof *raised; i++) {
         if (strcmp(outcome->sqlstate, raised[i].sqlstate) == 0) {
             struct sqs_fault fault;

@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "pg/sqlstate.h"
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -85,7 +86,8 @@ static void timers_fail(struct admin_call *call, const struct pg_outcome *outcom
         return;
     refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
     /* Cancels work while schedules are switched off, but not in one batch with them. */
-    if (strcmp(outcome->sqlstate, "QS001") == 0 && timers_are_mixed(&timers_call_of(call)->ops))
+    if (strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) == 0 &&
+        timers_are_mixed(&timers_call_of(call)->ops))
         refusal.headers = SLICE_LITERAL("Retry-After: 1\r\n"
                                         "x-queen-timers-hint: send the cancels alone\r\n");
     refusal_answer(call->r, &refusal);

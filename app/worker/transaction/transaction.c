@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "fcgi/request_input.h"
 #include "pg/result.h"
+#include "pg/sqlstate.h"
 #include "wire/hex.h"
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_restore.h"
@@ -78,7 +79,7 @@ static void failed(struct transaction *t, const struct pg_outcome *outcome)
         (void)snprintf(refusal.reason, sizeof refusal.reason, "%s",
                        large ? "payload_too_large" : "bad_request");
         transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (refused && strcmp(outcome->sqlstate, "QS001") == 0) {
+    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) == 0) {
         /* Switched off: not for a client to wait for inside a transaction. */
         refusal.status = 403;
         (void)snprintf(refusal.reason, sizeof refusal.reason, "%.*s",
@@ -90,7 +91,7 @@ static void failed(struct transaction *t, const struct pg_outcome *outcome)
     } else if (!refused) {
         transaction_answer_timeout(t);
     } else {
-        if (strcmp(outcome->sqlstate, "QT000") == 0)
+        if (strcmp(outcome->sqlstate, SQLSTATE_MISALIGNED) == 0)
             (void)snprintf(refusal.reason, sizeof refusal.reason, "misaligned");
         logger_error("transaction", "failed: %s %s", outcome->sqlstate, outcome->text);
         transaction_refuse(t, &refusal, (struct slice){0});
@@ -117,8 +118,9 @@ static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset
         cursor, ack_dead_letter_of(&c->partition_id, c->group, offset, c->acks, c->count)};
 }
 
-/* detail: what log_transaction_acks_v2 says with QT003. What was read before stays: the state may
- * have changed so that another message is the poison, for one cursor of several. */
+/* detail: what log_transaction_acks_v2 says with SQLSTATE_NEEDS_DEAD_LETTERS. What was read before
+ * stays: the state may have changed so that another message is the poison, for one cursor of
+ * several. */
 static void need_dead_letters(struct transaction *t, struct slice detail)
 {
     struct json_value list, element, ack, off, hex;
@@ -311,15 +313,15 @@ static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     struct slice state = pg_get_bytes(r, 0, TXN_STATE), detail = pg_get_bytes(r, 0, TXN_DETAIL);
-    if (slice_is(state, "QT003"))
+    if (slice_is(state, SQLSTATE_NEEDS_DEAD_LETTERS))
         need_dead_letters(t, detail);
-    else if (slice_is(state, "QT006"))
+    else if (slice_is(state, SQLSTATE_NEEDS_HASHES))
         ack_restore_start(t->w, t->r, &t->pg, detail, restored);
-    else if (slice_is(state, "QT008"))
+    else if (slice_is(state, SQLSTATE_KEYED_JOB_STARTED))
         run_with_keyed_pushes(t);
-    else if (slice_is(state, "QT009"))
+    else if (slice_is(state, SQLSTATE_CONFLICT))
         check_conflict(t, detail);
-    else if (slice_is(state, "QT001") && transaction_mark_duplicates(t, detail))
+    else if (slice_is(state, SQLSTATE_DUPLICATE) && transaction_mark_duplicates(t, detail))
         duplicates_marked(t);
     else
         transaction_refused(t, state, pg_get_bytes(r, 0, TXN_ERROR), detail);
@@ -352,7 +354,8 @@ enum batch_end transaction_limit_end(const struct transaction *t, const struct p
     if (outcome->status != PG_DONE)
         return t->pg.job.impatient && batch_is_blocked(&t->pg, outcome) ? BATCH_BLOCKED
                                                                         : BATCH_DONE;
-    bool full = pg_is_null(r, 0, TXN_OUTCOME) && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT007");
+    bool full = pg_is_null(r, 0, TXN_OUTCOME) &&
+                slice_is(pg_get_bytes(r, 0, TXN_STATE), SQLSTATE_NEEDS_ROOM);
     return full ? BATCH_HELD : BATCH_DONE;
 }
 

@@ -3,6 +3,7 @@
 #include "worker/transaction/transaction.h"
 
 #include "pg/result.h"
+#include "pg/sqlstate.h"
 #include "worker/ack/ack_restore.h"
 
 /* The lease that a cursor's acks need; empty if none or unknown. A merged transaction states it
@@ -153,7 +154,8 @@ static void merged_done(struct pg_job *job, const struct pg_outcome *outcome)
     } else if (outcome->status == PG_DONE && !pg_is_null(r, 0, TXN_OUTCOME)) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
         batch_end(batch, BATCH_DONE, NULL);
-    } else if (outcome->status == PG_DONE && slice_is(pg_get_bytes(r, 0, TXN_STATE), "QT006")) {
+    } else if (outcome->status == PG_DONE &&
+               slice_is(pg_get_bytes(r, 0, TXN_STATE), SQLSTATE_NEEDS_HASHES)) {
         ack_restore_start(merged->w, merged->r, &merged->pg, pg_get_bytes(r, 0, TXN_DETAIL),
                           merged_restored);
     } else if (outcome->status == PG_DONE) {

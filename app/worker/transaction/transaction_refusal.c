@@ -1,6 +1,7 @@
 /* The answers to a transaction that was rolled back, never begun, or whose outcome is unknown. */
 #include "worker/transaction/transaction.h"
 
+#include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
@@ -282,16 +283,16 @@ void transaction_refused(struct transaction *t, struct slice state, struct slice
                          struct slice detail)
 {
     struct txn_refusal refusal = {.status = 200, .reason = "kv_precondition"};
-    if (slice_is(state, "QT004"))
+    if (slice_is(state, SQLSTATE_POSITION_QUEUE_MISSING))
         (void)snprintf(refusal.reason, sizeof refusal.reason, "queue_not_found");
-    if (slice_is(state, "QT005"))
+    if (slice_is(state, SQLSTATE_LEASE_LOST))
         (void)snprintf(refusal.reason, sizeof refusal.reason, "ack_rejected");
-    if (!slice_is(state, "QT001") && !slice_is(state, "QT002")) {
+    if (!slice_is(state, SQLSTATE_DUPLICATE) && !slice_is(state, SQLSTATE_ACK_REFUSED)) {
         (void)err_set(&refusal.text, "%.*s", SLICE_ARGS(error));
         transaction_refuse(t, &refusal, detail);
         return;
     }
-    if (slice_is(state, "QT001")) {
+    if (slice_is(state, SQLSTATE_DUPLICATE)) {
         (void)snprintf(refusal.reason, sizeof refusal.reason, "duplicate");
         if (!delayed_refusal(t, detail, &refusal))
             duplicate_text(t, duplicate_push(t, detail), &refusal.text);

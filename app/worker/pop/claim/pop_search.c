@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "pg/sqlstate.h"
 #include "worker/batch/gather.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_board.h"
@@ -164,7 +165,7 @@ static void search_done(struct pg_job *job, const struct pg_outcome *outcome)
         pop_encrypted_remember(first);
         pop_report(first,
                    (struct pop_claim){.status = CLAIM_UNDECIDED, .next_step = first->attempt.step});
-    } else if (refused && memcmp(outcome->sqlstate, "QP001", 5) == 0) {
+    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_QUEUE_MISSING) == 0) {
         pop_report(first, (struct pop_claim){.status = CLAIM_NO_QUEUE});
     } else {
         search_report_failure(search, outcome);
@@ -180,7 +181,8 @@ static void search_noticed(struct pg_job *job, const PGresult *notice)
     const char *code = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
     const char *queue = PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL);
     const char *group = PQresultErrorField(notice, PG_DIAG_MESSAGE_HINT);
-    if (code == NULL || strcmp(code, "QP002") != 0 || queue == NULL || group == NULL)
+    if (code == NULL || strcmp(code, SQLSTATE_POP_GROUP_ADDED) != 0 || queue == NULL ||
+        group == NULL)
         return;
     for (size_t i = 0; i < search->count; i++) {
         const struct pop_call *call = search->calls[i];

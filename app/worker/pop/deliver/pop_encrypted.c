@@ -2,6 +2,7 @@
 #include "worker/pop/deliver/pop_encrypted.h"
 
 #include "base/logger.h"
+#include "pg/sqlstate.h"
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/wait/wake.h"
 
@@ -17,7 +18,8 @@ PG_STATEMENT(commit_rows_statement, "encrypted_commit_rows",
 
 bool pop_encrypted_needs_lease(const struct pg_outcome *outcome)
 {
-    return outcome->status == PG_REFUSED && memcmp(outcome->sqlstate, "QE001", 5) == 0;
+    return outcome->status == PG_REFUSED &&
+           strcmp(outcome->sqlstate, SQLSTATE_AUTO_ACK_ENCRYPTED) == 0;
 }
 
 /* A collision only makes another queue commit late too. */
