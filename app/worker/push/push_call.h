@@ -36,6 +36,17 @@ enum push_outcome {
     PUSH_CALL_UNKNOWN,       /* the deadline passed, and some items may be stored */
 };
 
+/* The opening comment of push_call.c describes them. */
+enum push_state {
+    PUSH_NEW,
+    PUSH_AT_GATE,
+    PUSH_CHECKING_TASK,
+    PUSH_CLAIMING_KEYS,
+    PUSH_STORING_DELAYS,
+    PUSH_STORING_WHOLE,
+    PUSH_STORING_REST,
+};
+
 /* It must live as long as the request. */
 struct push_call {
     struct worker *w;
@@ -59,19 +70,17 @@ struct push_call {
 
     /* Private. */
     void (*done)(struct push_call *push, enum push_outcome outcome);
-    size_t room; /* allocated items */
+    enum push_state state;
+    void (*resume)(struct push_call *push); /* the state machine, for a step that has ended */
+    size_t room;                            /* allocated items */
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;
     bool limited;     /* its queue has maxSize, and it tries the fusion first */
     bool conditional; /* an item that it is storing has a condition */
     bool turned_back; /* the fusion, or a repeat of a conditional append, has left items pending */
-    void (*again)(struct push_call *push);          /* stores those items */
-    void (*spool_withheld)(struct push_call *push); /* NULL unless an item is withheld */
-    /* If not NULL, it runs before the call ends, unless the call is refused. */
-    void (*rest)(struct push_call *push);
-    /* If not NULL, it runs last, and returns true if it has more to store. */
-    bool (*recheck)(struct push_call *push);
+    bool withholds;   /* an item is withheld from the spool */
+    bool has_claimed; /* the keys of the items that it is storing were claimed */
     unsigned key_claims;  /* how often its keys were claimed */
     unsigned task_looks;  /* how many look-ups of its task's queue got no answer */
     bool spools;          /* its items go to the spool */

@@ -9,7 +9,6 @@
 #include "wire/input.h"
 #include "worker/access/key_guard.h"
 #include "worker/push/push_originals.h"
-#include "worker/push/push_settle.h"
 
 #include <stdio.h>
 
@@ -200,7 +199,7 @@ static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
     for (row = 0; row < (int)probe_rows; row++)
         delay_probed(call, outcome->result, row);
     if (--push->unsettled == 0)
-        push_continue(push);
+        push->resume(push);
 }
 
 /* Without a transactionId, an item takes the id that the broker has just made for its message. */

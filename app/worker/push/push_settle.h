@@ -4,11 +4,14 @@
 
 #include "worker/push/push_call.h"
 
-/* For a call that has no item under way: runs its next step, or ends it. */
-void push_continue(struct push_call *push);
-
-/* After the last item, the call continues. PUSH_PENDING turns the item back: the call then goes to
- * its `again`. */
-void push_item_settle(struct push_item *item, enum push_status status);
+/* After the last item, the call resumes. PUSH_PENDING turns the item back, for another try. */
+static inline void push_item_settle(struct push_item *item, enum push_status status)
+{
+    struct push_call *push = item->request;
+    item->status = status;
+    push->turned_back |= status == PUSH_PENDING;
+    if (--push->unsettled == 0)
+        push->resume(push);
+}
 
 #endif

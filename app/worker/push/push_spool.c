@@ -175,9 +175,9 @@ static void push_spool_settle_withheld(struct loop_task *task)
     batch->count = 0;
 }
 
-static void push_spool_withheld(struct push_call *push)
+void push_spool_withheld(struct push_call *push)
 {
-    push->spool_withheld = NULL;
+    push->withholds = false;
     push->may_decline = false;
     for (struct push_item *item = push->items; item < push->items + push->count; item++)
         if (item->withheld) {
@@ -196,7 +196,7 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
     if (push->may_decline && push->key_claims == 0 && otherwise == PUSH_FAILED &&
         decline_is_due(w, push->r)) {
         item->withheld = true;
-        push->spool_withheld = push_spool_withheld;
+        push->withholds = true;
         batch_add(&spool->withheld, item, otherwise);
         loop_task_queue(w->loop, &spool->withhold_task);
         return;

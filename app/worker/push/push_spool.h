@@ -16,6 +16,8 @@ void push_spool_stop(struct worker *w);
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise);
 /* The same for all pending items of the request, which count as unsettled already. */
 void push_spool_pending(struct push_call *push);
+/* Spools the withheld items of a call that cannot be declined, and has no item under way. */
+void push_spool_withheld(struct push_call *push);
 /* Whether everything that this worker has spooled is in the log. */
 bool push_spool_is_drained(const struct worker *w);
 

@@ -15,7 +15,6 @@ enum {
 struct queue_look {
     struct pg_call pg;
     struct push_call *push;
-    void (*next)(struct push_call *push);
 };
 
 bool push_task_is_in_doubt(const struct push_call *push)
@@ -38,12 +37,12 @@ static void push_task_make_jobs(struct push_call *push)
 
 /* Leaves the look-up to the drain of the spool. Otherwise the database could return in time to
  * store jobs in an ordered queue. */
-static void push_task_defer(struct push_call *push, void (*next)(struct push_call *push))
+static void push_task_defer(struct push_call *push)
 {
     if (push->w->settings.spool)
         push->spools = true;
     push_task_make_jobs(push);
-    next(push);
+    push->resume(push);
 }
 
 static void queue_look_build(struct pg_job *job, struct pg_params *params)
@@ -58,11 +57,11 @@ static void queue_look_done(struct pg_job *job, const struct pg_outcome *outcome
     bool unanswered = outcome->status == PG_NOT_SENT || outcome->status == PG_UNKNOWN;
     bool has_time = loop_now_ms(push->w->loop) + (uint64_t)2 * LOOK_MS < push->deadline_ms;
     if (unanswered && has_time && ++push->task_looks < MOST_LOOKS) {
-        push_task_check(push, look->next);
+        push_task_check(push);
         return;
     }
     if (outcome->status != PG_DONE) {
-        push_task_defer(push, look->next);
+        push_task_defer(push);
         return;
     }
     enum task_queue queue = task_guard_read(outcome->result);
@@ -72,19 +71,19 @@ static void queue_look_done(struct pg_job *job, const struct pg_outcome *outcome
     }
     if (queue == TASK_QUEUE_OF_JOBS)
         push_task_make_jobs(push);
-    look->next(push);
+    push->resume(push);
 }
 
-void push_task_check(struct push_call *push, void (*next)(struct push_call *push))
+void push_task_check(struct push_call *push)
 {
     struct worker *w = push->w;
     bool outage = pg_lane_down_for(w->push_lane, w->settings.push_spool_after_ms);
     if (outage || !key_guard_can_decide(w, push->r)) {
-        push_task_defer(push, next);
+        push_task_defer(push);
         return;
     }
     struct queue_look *look = arena_alloc(request_arena(push->r), sizeof *look);
-    *look = (struct queue_look){.push = push, .next = next};
+    *look = (struct queue_look){.push = push};
     pg_call_init(&look->pg, w->loop, w->push_lane, loop_now_ms(w->loop) + LOOK_MS);
     look->pg.reads = true;
     pg_call_run(&look->pg, task_guard_statement, queue_look_build, queue_look_done);

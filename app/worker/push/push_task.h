@@ -12,8 +12,8 @@
 /* Whether the push is a task's, and the worker's lists do not vouch for its queue. */
 bool push_task_is_in_doubt(const struct push_call *push);
 
-/* Ends the call if the queue is missing. Otherwise it calls next(), possibly from within, and may
- * have changed the items' partitions and `spools`. All items are for one queue. */
-void push_task_check(struct push_call *push, void (*next)(struct push_call *push));
+/* Ends the call if the queue is missing. Otherwise it resumes the call, possibly from within, and
+ * may have changed the items' partitions and `spools`. All items are for one queue. */
+void push_task_check(struct push_call *push);
 
 #endif
