@@ -42,6 +42,17 @@ void *arena_zarray(struct arena *a, size_t count, size_t size)
     return p;
 }
 
+/* The capacities are the powers of two from 8, so the count tells when an array is full. */
+void *arena_grow(struct arena *a, void *array, size_t count, size_t size)
+{
+    enum { FIRST_CAPACITY = 8 };
+    if (count == 0)
+        return arena_zarray(a, FIRST_CAPACITY, size);
+    if (count < FIRST_CAPACITY || (count & (count - 1)) != 0)
+        return array;
+    return memcpy(arena_zarray(a, 2 * count, size), array, count * size);
+}
+
 struct slice arena_copy(struct arena *a, struct slice s)
 {
     char *p = arena_alloc(a, s.n);

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs'];
+const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs', 'worker/transaction'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
@@ -56,6 +56,21 @@ test('only the state machine of a pop changes its state, and its opening comment
   assert.ok(states.length > 0 && events.length > 0);
   assert.deepEqual([...states, ...events].filter((name) => !comment.includes(`\n *   ${name} `)), []);
 });
+
+const STATE_MACHINES = [
+  { folder: 'worker/push', machine: 'push_call.c', header: 'push_call.h', prefix: 'PUSH' },
+  { folder: 'worker/transaction', machine: 'transaction.c', header: 'transaction_types.h', prefix: 'TXN' },
+];
+
+for (const { folder, machine, header, prefix } of STATE_MACHINES) {
+  test(`only ${machine} changes the state in ${folder}, and its opening comment names each state`, () => {
+    const read = (file) => readFileSync(join(checkout, 'app', folder, file), 'utf8');
+    assert.deepEqual(sourcesOf(folder).filter((file) => read(file).includes(`state = ${prefix}_`)), [machine]);
+    const states = /enum \w+_state \{[^}]+/.exec(read(header))[0].match(new RegExp(`(?<=${prefix}_)\\w+`, 'g'));
+    const [comment] = read(machine).split('*/');
+    assert.deepEqual(states.filter((name) => !comment.includes(`\n *   ${name} `)), []);
+  });
+}
 
 const OF_HTTP = /^(request_(answer|refuse|body$|head$|header$|add_header)|json_write_|admission_(refuse|poll)$|key_guard_(refuses|answer)|storage_(refuses|failed|answer_full))/;
 const FOR_HTTP = /_(route|params|render)\.c$|\/pop_next\.c$/;

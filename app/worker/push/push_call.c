@@ -54,19 +54,9 @@ enum {
 static void push_resume(struct push_call *push);
 
 /* Items are not counted first: that would be one more walk over the body. */
-static void push_grow(struct push_call *push)
-{
-    push->room = push->count == 0 ? 8 : 2 * push->count;
-    struct push_item *items = arena_zarray(request_arena(push->r), push->room, sizeof *items);
-    if (push->count > 0)
-        memcpy(items, push->items, push->count * sizeof *items);
-    push->items = items;
-}
-
 struct push_item *push_call_add(struct push_call *push)
 {
-    if (push->count >= push->room)
-        push_grow(push);
+    push->items = arena_grow(request_arena(push->r), push->items, push->count, sizeof *push->items);
     return &push->items[push->count++];
 }
 

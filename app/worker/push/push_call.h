@@ -72,7 +72,6 @@ struct push_call {
     void (*done)(struct push_call *push, enum push_outcome outcome);
     enum push_state state;
     void (*resume)(struct push_call *push); /* the state machine, for a step that has ended */
-    size_t room;                            /* allocated items */
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;

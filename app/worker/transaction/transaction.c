@@ -1,15 +1,68 @@
-/* POST /api/v1/transaction: one statement, tried again under the same request id until its outcome
- * is certain or the deadline passes. A transaction that dead-letters runs twice: the first run says
- * which messages, rolled back; this worker reads them, for only it can open a segment; the second
- * run files them with everything else (contract 1, sections 5 and 7). */
+/* The life of a transaction. Every change of its state is in this file, and resume() has the order
+ * of the steps. A step that has nothing to do is passed at once.
+ *
+ * All its operations are one statement, which commits or rolls back as a whole. An attempt is one
+ * run of that statement.
+ *
+ *                                                            no room, or split
+ *                                                            .---------------.
+ *                                                            v               |
+ *   NEW -> READING_LINKS -> AT_GATE -> CLAIMING_KEYS ---> QUEUED -------> RUNNING ---> answered
+ *                                                                          |   ^
+ *                                                                          v   |
+ *                                                                         AMENDING
+ * States
+ *
+ *   NEW            The body is parsed. A bad one, an ack that cannot be right or a full disk ends
+ *                  the transaction here, and an empty one succeeds.
+ *   READING_LINKS  SQL reads the messages that its links copy (push_link.h).
+ *   AT_GATE        It waits until the spooled messages of its partitions are in the log, and the
+ *                  worker knows which queues are encrypted or spread (push_gate.h). A transaction
+ *                  is never spooled itself.
+ *   CLAIMING_KEYS  SQL claims the unique keys of its pushes (push_key.h).
+ *   QUEUED         It is in a batcher. With a queue that has maxSize, that is the limiter's, which
+ *                  refuses it if the queue has no room (push_limit.h). It stays QUEUED while a
+ *                  merged transaction runs for it.
+ *   RUNNING        An attempt is under way. The table `rules` says what its outcome leads to.
+ *   AMENDING       An attempt has rolled back, and the worker reads what the next one needs.
+ *
+ * Merging
+ *
+ * Independent transactions that are queued together become one merged transaction, whose life
+ * begins at RUNNING (transaction_merge.h). If it commits, each member gets its own answer. If it
+ * rolls back, the members are queued again, and the one at fault runs alone. So a rollback is
+ * reported only to a transaction that ran alone.
+ *
+ * Running again
+ *
+ * Another attempt follows only one that has certainly stored nothing. These are the causes, and
+ * what bounds each. The request's deadline bounds them all.
+ *
+ *   dead letters  SQL needs the messages that it is to file. Each round adds at least one, and the
+ *                 earlier ones stay.
+ *   hashes        An ack needs hashes that were purged. Each round restores some, and SQL searches
+ *                 only a limited range around each cursor.
+ *   duplicates    A link is a duplicate, or a conditional push repeats a stored one. Each round
+ *                 leaves out at least one more item. A pushed duplicate is refused in the end.
+ *   keyed job     The job that made a push a duplicate has started, so the push is stored. This
+ *                 happens once, because the next attempt checks no keys.
+ *   no room       A queue with maxSize is full or locked. The limiter decides when it runs again,
+ *                 and refuses it shortly before the deadline at the latest.
+ *   split         Its merged transaction has failed. After two of those at most, it runs alone.
+ *
+ * An unknown outcome
+ *
+ * If an answer is lost, pg/call.h sends the same attempt again, as it does after a deadlock. SQL
+ * records each commit under the attempt's id, and answers a repeat from that record. It records the
+ * rollback of such a repeat too, so that the lost try cannot commit later. The next attempt
+ * therefore needs a new id, except after the first two causes, which are not recorded. If the
+ * outcome is still unknown at the deadline, the client gets 503 outcome_unknown, and so do all
+ * members of a merged transaction. */
 #include "worker/transaction/transaction.h"
 
-#include "base/logger.h"
 #include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "pg/sqlstate.h"
-#include "wire/hex.h"
-#include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
@@ -17,262 +70,286 @@
 #include "worker/push/push_key.h"
 #include "worker/push/push_params.h"
 #include "worker/push/push_render.h"
+#include "worker/transaction/transaction_answer.h"
+#include "worker/transaction/transaction_attempt.h"
+#include "worker/transaction/transaction_build.h"
+#include "worker/transaction/transaction_merge.h"
+#include "worker/transaction/transaction_parse.h"
+#include "worker/transaction/transaction_rollback.h"
 
-#include <stdio.h>
+enum action {
+    /* These end the transaction. */
+    ANSWER_COMMIT,
+    REFUSE,
+    REFUSE_ACK,
+    FAIL, /* the statement has raised an error, or got no answer */
+    /* These may lead to another attempt. */
+    READ_DEAD_LETTERS,
+    RESTORE_HASHES,
+    DROP_DUPLICATES,
+    CHECK_CONFLICT,
+    RELEASE_KEYS,
+    WAIT_FOR_ROOM,
+};
 
-enum { TXN_LEASES_TRIED = 8 }; /* in the registry, for a cursor whose acks carry none */
+/* What each SQLSTATE of the statement leads to, and the reason that a refusal gives. */
+static const struct rule {
+    const char *sqlstate;
+    enum action action;
+    const char *reason;
+} rules[] = {
+    {SQLSTATE_MISALIGNED, FAIL, "misaligned"},
+    {SQLSTATE_DUPLICATE, DROP_DUPLICATES, "duplicate"},
+    {SQLSTATE_ACK_REFUSED, REFUSE_ACK, "ack_rejected"},
+    {SQLSTATE_NEEDS_DEAD_LETTERS, READ_DEAD_LETTERS, NULL},
+    {SQLSTATE_POSITION_QUEUE_MISSING, REFUSE, "queue_not_found"},
+    {SQLSTATE_LEASE_LOST, REFUSE, "ack_rejected"},
+    {SQLSTATE_NEEDS_HASHES, RESTORE_HASHES, NULL},
+    {SQLSTATE_NEEDS_ROOM, WAIT_FOR_ROOM, NULL},
+    {SQLSTATE_KEYED_JOB_STARTED, RELEASE_KEYS, NULL},
+    {SQLSTATE_CONFLICT, CHECK_CONFLICT, NULL},
+};
 
-PG_STATEMENT(read_statement, "transaction_dead_letters",
-             "select ordinal, base_offset, blob from queen.job_segments_v1($1, $2, $3)",
-             PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
-enum { READ_ORDINAL, READ_BASE, READ_BLOB };
-enum { READ_MAX = 16 }; /* dead letters at a time: each may bring its own segment */
-
-static void run(struct transaction *t);
-static void read_dead_letters(struct transaction *t);
-
-static void run_alone(struct batch_member *member)
+/* SQL returns the code of a rollback in a column. The only one without a row is check_violation. */
+static struct rule rule_of(const struct pg_outcome *outcome)
 {
-    run(transaction_of_member(member));
+    const PGresult *r = outcome->result;
+    bool failed = outcome->status != PG_DONE;
+    if (!failed && !pg_is_null(r, 0, TXN_OUTCOME))
+        return (struct rule){.action = ANSWER_COMMIT};
+    struct slice code = failed ? slice_of(outcome->sqlstate) : pg_get_bytes(r, 0, TXN_STATE);
+    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+        if (slice_is(code, rules[i].sqlstate) && failed == (rules[i].action == FAIL))
+            return rules[i];
+    return failed ? (struct rule){.action = FAIL, .reason = "db_error"}
+                  : (struct rule){.action = REFUSE, .reason = "kv_precondition"};
+}
+
+static void resume(struct transaction *t);
+static void run(struct transaction *t);
+
+static void fail(struct transaction *t, const struct pg_outcome *outcome)
+{
+    transaction_answer_failure(t, outcome, rule_of(outcome).reason);
+}
+
+/* Before the first attempt */
+
+static void on_links_read(struct push_links *links, enum push_links_result result,
+                          const struct pg_outcome *outcome)
+{
+    struct transaction *t = TABLE_OWNER(links, struct transaction, request.links);
+    if (result == LINKS_NO_MEMORY)
+        request_answer_overloaded(t->r);
+    else if (result == LINKS_FAILED)
+        fail(t, outcome);
+    else if (result != LINKS_READ)
+        transaction_refuse_link(t, result == LINKS_TOO_LARGE);
+    else if (!storage_refuses(t->w, t->r))
+        resume(t);
+}
+
+static void read_links(struct transaction *t)
+{
+    t->state = TXN_READING_LINKS;
+    if (t->request.links.count > 0)
+        push_links_read(&t->request.links, t->w, t->r, &t->pg, on_links_read);
+    else
+        resume(t);
+}
+
+/* A transaction with an ack or a lease is a step of consuming, which happens for each message. */
+static void open_audits(struct transaction *t)
+{
+    if (t->request.ack_count > 0 || t->request.names_leases)
+        return;
+    kv_audit_open(&t->request.kv, t->r, &t->pg);
+    timer_ops_audit_open(&t->request.timers, t->r, &t->pg);
+    transaction_audit_positions(t);
+}
+
+static void on_gate_passed(struct push_gate *gate, enum push_gate_result result)
+{
+    struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
+    if (push_items_lack_key(t->w, t->r, t->request.pushes, t->request.push_count) ||
+        timer_ops_lack_key(t->w, t->r, &t->request.timers))
+        return;
+    if (gate->unspread)
+        transaction_arrange(t);
+    if (transaction_refuse_misplaced(t))
+        return;
+    if (result == GATE_TIMEOUT)
+        fail(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
+    else
+        resume(t);
+}
+
+static void wait_at_gate(struct transaction *t)
+{
+    t->state = TXN_AT_GATE;
+    for (size_t i = 0; i < t->attempt.group_count; i++)
+        push_gate_add(&t->gate, t->w, t->attempt.groups[i].queue, t->attempt.groups[i].partition);
+    t->gate.stores |= t->request.push_count > 0 || timer_ops_schedule(&t->request.timers);
+    push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, on_gate_passed);
+}
+
+static void on_keys_claimed(void *owner)
+{
+    struct transaction *t = owner;
+    for (size_t i = 0; i < t->request.push_count; i++)
+        t->attempt.checks_keys |= push_key_is_held(&t->request.pushes[i]);
+    transaction_arrange(t);
+    resume(t);
+}
+
+static void claim_keys(struct transaction *t)
+{
+    const struct push_keys keys = {.w = t->w,
+                                   .r = t->r,
+                                   .items = t->request.pushes,
+                                   .count = t->request.push_count,
+                                   .deadline_ms = t->pg.job.deadline_ms,
+                                   .leaves_repeats = true,
+                                   .committed = &t->result.committed,
+                                   .done = on_keys_claimed,
+                                   .owner = t};
+    t->state = TXN_CLAIMING_KEYS;
+    if (keys.count == 0 || !push_keys_claim(&keys))
+        resume(t);
+}
+
+/* Waiting for an attempt */
+
+static void on_turn(struct batch_member *member)
+{
+    resume(transaction_of_member(member));
+}
+
+static void on_turn_together(struct batch *batch)
+{
+    run(transaction_merge(batch));
+}
+
+static void on_limit_refused(struct push_limit *limit, const struct push_refusal *refusal)
+{
+    push_refusal_answer(refusal, limit->r);
 }
 
 /* Transactions with a limit have their own, so that a full queue does not split these batches. */
 static struct batcher batcher = {
-    .run = transaction_batch_run, .run_alone = run_alone, .max_kv_count = TXN_MAX_KV_OPS};
+    .run = on_turn_together, .run_alone = on_turn, .max_kv_count = TXN_MAX_KV_OPS};
 
-/* An acked whole batch that this host delivered: SQL may take it by position. */
-static void recognise(struct transaction *t, struct txn_cursor *c)
+void transaction_limiter_start(struct worker *w)
 {
-    struct worker *w = t->w;
-    size_t distinct, tried = 0;
-    if (!c->all_completed)
-        return;
-    struct txn_hash *hashes = arena_alloc(request_arena(t->r), c->count * sizeof *hashes);
-    for (size_t i = 0; i < c->count; i++)
-        hashes[i] = c->acks[i]->hash;
-    struct txn_hash fingerprint = txn_hash_fingerprint(hashes, c->count, &distinct);
-    const struct slice *leases = c->lease.n > 0 ? &c->lease : t->leases;
-    size_t count = c->lease.n > 0 ? 1 : t->lease_count;
-    for (size_t i = 0; i < count && tried < TXN_LEASES_TRIED && !c->recognised; i++) {
-        struct uuid lease;
-        tried++;
-        if (!uuid_read(leases[i], &lease))
-            continue;
-        struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
-        c->recognised = registry_take(w->shm, &key, c->group, &lease, &fingerprint, &c->batch);
-        c->batch_lease = leases[i];
-    }
-    struct registry_part whole = {.count = c->batch.message_count, .upto = c->batch.batch_end};
-    c->recognised = c->recognised && ack_offsets_confirm(c->acks, c->count, &c->batch, &whole);
+    static const struct push_limit_kind kind = {.run = on_turn_together,
+                                                .run_alone = on_turn,
+                                                .max_kv_count = TXN_MAX_KV_OPS,
+                                                .refuse = on_limit_refused};
+    w->transaction_limiter = push_limiter_new(w, w->transaction_lane, &kind);
 }
 
-static void failed(struct transaction *t, const struct pg_outcome *outcome)
+static void enter_limiter(struct transaction *t, bool held)
 {
-    if (storage_failed(t->w, t->r, &t->pg, outcome))
-        return;
-    struct txn_refusal refusal = {.status = 200, .reason = "db_error"};
-    (void)err_set(&refusal.text, "%s", outcome->text);
-    bool refused = outcome->status == PG_REFUSED;
-    if (refused && memcmp(outcome->sqlstate, "22", 2) == 0) {
-        bool large = strcmp(outcome->sqlstate, "22001") == 0;
-        refusal.status = large ? 413 : 400;
-        (void)snprintf(refusal.reason, sizeof refusal.reason, "%s",
-                       large ? "payload_too_large" : "bad_request");
-        transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) == 0) {
-        /* Switched off: not for a client to wait for inside a transaction. */
-        refusal.status = 403;
-        (void)snprintf(refusal.reason, sizeof refusal.reason, "%.*s",
-                       (int)strcspn(outcome->text, ":"), outcome->text);
-        transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (t->pg.unsettled) { /* a refusal for another reason says nothing about the earlier try
-                                   */
-        transaction_answer_unknown(t);
-    } else if (!refused) {
-        transaction_answer_timeout(t);
-    } else {
-        if (strcmp(outcome->sqlstate, SQLSTATE_MISALIGNED) == 0)
-            (void)snprintf(refusal.reason, sizeof refusal.reason, "misaligned");
-        logger_error("transaction", "failed: %s %s", outcome->sqlstate, outcome->text);
-        transaction_refuse(t, &refusal, (struct slice){0});
-    }
-}
-
-static void add_dead_letter(struct transaction *t, size_t cursor, int64_t offset,
-                            const struct txn_hash *hash)
-{
-    const struct txn_cursor *c = t->cursors[cursor];
-    if (t->dead_count == t->dead_cap) {
-        size_t cap = t->dead_cap == 0 ? 8 : 2 * t->dead_cap;
-        struct txn_dead_letter *grown = arena_alloc(request_arena(t->r), cap * sizeof *grown);
-        if (t->dead_count > 0)
-            memcpy(grown, t->dead_letters, t->dead_count * sizeof *grown);
-        t->dead_letters = grown;
-        t->dead_cap = cap;
-    }
-    for (size_t i = 0; i < c->count; i++) {
-        struct txn_hash key = ack_item_key(c->acks[i]);
-        c->acks[i]->dlq = txn_hash_compare(&key, hash) == 0;
-    }
-    t->dead_letters[t->dead_count++] = (struct txn_dead_letter){
-        cursor, ack_dead_letter_of(&c->partition_id, c->group, offset, c->acks, c->count)};
-}
-
-/* detail: what log_transaction_acks_v2 says with SQLSTATE_NEEDS_DEAD_LETTERS. What was read before
- * stays: the state may have changed so that another message is the poison, for one cursor of
- * several. */
-static void need_dead_letters(struct transaction *t, struct slice detail)
-{
-    struct json_value list, element, ack, off, hex;
-    const struct json_field fields[] = {{"ack", &ack}, {"off", &off}, {"hash", &hex}};
-    struct txn_hash hash;
-    struct slice text;
-    struct err err;
-    int64_t cursor, offset;
-    t->dead_read = t->dead_count;
-    if (!json_validate(detail, &list, &err))
-        die("log_transaction_acks_v2 asks for dead letters with something else than JSON: %s",
-            err.text);
-    for (struct json_iter it = json_iterate(list); json_next(&it, &element);) {
-        if (!json_pick(element, fields, 3, &err) || !json_int64(ack, &cursor) ||
-            !json_int64(off, &offset) || cursor < 0 || (size_t)cursor >= t->cursor_count ||
-            !json_string(hex, request_arena(t->r), &text, &err) || text.n != 2 * TXN_HASH_SIZE ||
-            !hex_decode(text, hash.bytes))
-            die("log_transaction_acks_v2 asks for a dead letter that cannot be read");
-        add_dead_letter(t, (size_t)cursor, offset, &hash);
-    }
-    read_dead_letters(t);
-}
-
-static size_t read_end(const struct transaction *t)
-{
-    return t->dead_count - t->dead_read > READ_MAX ? t->dead_read + READ_MAX : t->dead_count;
-}
-
-static void read_build(struct pg_job *job, struct pg_params *params)
-{
-    const struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    const struct txn_dead_letter *d = t->dead_letters + t->dead_read;
-    size_t count = read_end(t) - t->dead_read;
-    PG_ARRAY(params, PG_UUID, count, &d[i].letter.partition_id);
-    PG_ARRAY(params, PG_TEXT, count, d[i].letter.group);
-    PG_ARRAY(params, PG_INT8, count, d[i].letter.offset);
-}
-
-static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    const PGresult *r = outcome->result;
-    if (outcome->status != PG_DONE) {
-        failed(t, outcome);
-        return;
-    }
-    struct segment_iter segment = {0};
-    for (int row = 0; row < PQntuples(r); row++) {
-        size_t at = t->dead_read + (size_t)pg_get_int4(r, row, READ_ORDINAL) - 1;
-        if (at < t->dead_count)
-            dead_letter_read_next(&t->dead_letters[at].letter, t->w, request_arena(t->r), &segment,
-                                  pg_get_bytes(r, row, READ_BLOB), pg_get_int8(r, row, READ_BASE));
-    }
-    t->dead_read = read_end(t);
-    if (t->dead_read < t->dead_count)
-        read_dead_letters(t);
-    else
-        run(t);
-}
-
-static void read_dead_letters(struct transaction *t)
-{
-    t->pg.reads = true;
-    pg_call_run(&t->pg, &read_statement, read_build, read_done);
-}
-
-static void restored(struct pg_call *call, const struct pg_outcome *failure)
-{
-    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
-    if (failure != NULL)
-        failed(t, failure);
-    else
-        run(t);
-}
-
-static void group_pushes(struct transaction *t)
-{
-    t->groups = push_items_group(request_arena(t->r), t->pushes, t->push_count, &t->group_count);
-    (void)push_conditions_derive(request_arena(t->r), t->pushes, t->push_count);
-    t->segments = NULL;
-    t->limit.demand.groups = t->groups;
-    t->limit.demand.group_count = t->group_count;
-}
-
-static void arrange_pushes(struct transaction *t)
-{
-    push_items_spread(t->w, t->r, t->pushes, t->push_count);
-    push_items_mark_repeats(request_arena(t->r), t->pushes, t->push_count);
-    for (const struct push_item *item = t->pushes; item < t->pushes + t->push_count; item++)
-        if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
-            item->leader->link->stands_for_push = true;
-    group_pushes(t);
-}
-
-void transaction_renew_id(struct transaction *t)
-{
-    t->id = uuid_v7();
-    t->pg.unsettled = false;
-}
-
-static void run_without_duplicates(struct transaction *t)
-{
-    transaction_renew_id(t);
-    group_pushes(t);
-    run(t);
-}
-
-static void limit_enter(struct transaction *t, bool held)
-{
-    struct uuid *acked = arena_zarray(request_arena(t->r), t->cursor_count, sizeof *acked);
-    for (size_t i = 0; i < t->cursor_count; i++)
-        acked[i] = t->cursors[i]->partition_id;
-    t->limited = true;
+    struct uuid *acked = arena_zarray(request_arena(t->r), t->request.cursor_count, sizeof *acked);
+    for (size_t i = 0; i < t->request.cursor_count; i++)
+        acked[i] = t->request.cursors[i]->partition_id;
+    t->attempt.limited = true;
     t->limit.demand.acked = acked;
-    t->limit.demand.acked_count = t->cursor_count;
+    t->limit.demand.acked_count = t->request.cursor_count;
     t->limit.r = t->r;
     t->limit.member.held = held;
     push_limit_enter(t->w->transaction_limiter, &t->limit);
 }
 
-/* Its queue is full or blocked. A second run is in no batch, and this worker may not have known of
- * the limit. */
-static void run_later(struct transaction *t, enum batch_end end)
+static void enqueue(struct transaction *t)
 {
-    if (end == BATCH_HELD)
-        transaction_renew_id(t);
-    if (!batch_member_end(&t->limit.member, t->limited ? end : BATCH_DONE) || !t->limited)
-        limit_enter(t, end == BATCH_HELD);
+    struct txn_request *req = &t->request;
+    t->state = TXN_QUEUED;
+    push_delays_collect(request_arena(t->r), req->pushes, req->push_count, &req->timers);
+    transaction_member_init(t);
+    if (push_room_limited(t->w, &t->limit.demand) != NULL)
+        enter_limiter(t, false);
+    else
+        batcher_add(&batcher, t->w, &t->limit.member);
 }
 
-/* A job that made a push a duplicate has started. */
-static void run_with_keyed_pushes(struct transaction *t)
+/* Its queue is full or blocked. A second run is in no batch, and this worker may not have known of
+ * the limit. */
+static void enqueue_again(struct transaction *t, enum batch_end end)
 {
-    (void)push_keys_release(t->pushes, t->push_count, PUSH_QUEUED);
-    t->checks_keys = false;
-    t->timers.count -= t->timers.pushed;
-    t->timers.pushed = 0;
-    arrange_pushes(t);
-    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
-    run_without_duplicates(t);
+    bool limited = t->attempt.limited;
+    t->state = TXN_QUEUED;
+    if (end == BATCH_HELD)
+        transaction_renew_id(t);
+    if (!batch_member_end(&t->limit.member, limited ? end : BATCH_DONE) || !limited)
+        enter_limiter(t, end == BATCH_HELD);
+}
+
+/* What an attempt means for the limiter. Unless that is BATCH_DONE, it has stored nothing. */
+static enum batch_end limit_end(const struct transaction *t, const struct pg_outcome *outcome,
+                                enum action action)
+{
+    if (action == FAIL && t->pg.job.impatient && batch_is_blocked(&t->pg, outcome))
+        return BATCH_BLOCKED;
+    return action == WAIT_FOR_ROOM ? BATCH_HELD : BATCH_DONE;
+}
+
+/* Between two attempts */
+
+static void on_merged_ran(struct pg_job *job, const struct pg_outcome *outcome);
+
+static void on_letters_read(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
+    if (outcome->status != PG_DONE)
+        fail(t, outcome);
+    else if (transaction_letters_take(t, outcome->result))
+        resume(t);
+    else
+        pg_call_run(&t->pg, &transaction_letters_statement, transaction_letters_build,
+                    on_letters_read);
+}
+
+static void read_dead_letters(struct transaction *t, struct slice detail)
+{
+    t->state = TXN_AMENDING;
+    transaction_letters_add(t, detail);
+    t->pg.reads = true;
+    pg_call_run(&t->pg, &transaction_letters_statement, transaction_letters_build, on_letters_read);
+}
+
+static void on_restored(struct pg_call *call, const struct pg_outcome *failure)
+{
+    struct transaction *t = TABLE_OWNER(call, struct transaction, pg);
+    if (failure == NULL)
+        resume(t);
+    else if (t->batch != NULL)
+        on_merged_ran(&call->job, failure);
+    else
+        fail(t, failure);
+}
+
+static void restore_hashes(struct transaction *t, struct slice gaps)
+{
+    t->state = TXN_AMENDING;
+    ack_restore_start(t->w, t->r, &t->pg, gaps, on_restored);
 }
 
 /* A pushed duplicate refuses the transaction. But while a partition is barred, the transaction
  * cannot commit, and another run tells whether it is a repeat or has lost. */
-static void duplicates_marked(struct transaction *t)
+static void drop_duplicates(struct transaction *t)
 {
-    if (push_conditions_bar(request_arena(t->r), t->pushes, t->push_count) ||
-        !transaction_refuse_repeat(t))
-        run_without_duplicates(t);
+    if (push_conditions_bar(request_arena(t->r), t->request.pushes, t->request.push_count) ||
+        !transaction_blame_repeat(t)) {
+        transaction_drop_duplicates(t);
+        run(t);
+    } else {
+        transaction_diagnose(t);
+    }
 }
 
-static void conflict_checked(struct push_conflict_check *check, enum push_conflict_verdict verdict)
+static void on_conflict_checked(struct push_conflict_check *check,
+                                enum push_conflict_verdict verdict)
 {
     struct transaction *t = TABLE_OWNER(check, struct transaction, conflict_check);
     if (verdict == CONFLICT_STANDS)
@@ -280,206 +357,163 @@ static void conflict_checked(struct push_conflict_check *check, enum push_confli
     else if (verdict == CONFLICT_UNDECIDED)
         transaction_answer_timeout(t);
     else
-        duplicates_marked(t);
+        drop_duplicates(t);
 }
 
 static void check_conflict(struct transaction *t, struct slice detail)
 {
-    t->conflict_check =
-        (struct push_conflict_check){.w = t->w,
-                                     .conflicts = transaction_read_conflict(t, detail),
-                                     .count = 1,
-                                     .done = conflict_checked};
+    struct push_conflict *conflict = transaction_read_conflict(t, detail);
+    t->state = TXN_AMENDING;
+    t->conflict_check = (struct push_conflict_check){
+        .w = t->w, .conflicts = conflict, .count = 1, .done = on_conflict_checked};
     push_conflict_check_start(&t->conflict_check, t->pg.job.deadline_ms);
 }
 
-static void run_done(struct pg_job *job, const struct pg_outcome *outcome)
+/* An attempt */
+
+static void on_rolled_back(struct transaction *t, struct rule rule, const PGresult *r)
+{
+    struct slice error = pg_get_bytes(r, 0, TXN_ERROR), detail = pg_get_bytes(r, 0, TXN_DETAIL);
+    t->result.refusal = (struct txn_refusal){.status = 200, .reason = rule.reason};
+    if (rule.action == READ_DEAD_LETTERS) {
+        read_dead_letters(t, detail);
+    } else if (rule.action == RESTORE_HASHES) {
+        restore_hashes(t, detail);
+    } else if (rule.action == CHECK_CONFLICT) {
+        check_conflict(t, detail);
+    } else if (rule.action == RELEASE_KEYS) {
+        transaction_release_keys(t);
+        run(t);
+    } else if (rule.action == DROP_DUPLICATES && transaction_mark_duplicates(t, detail)) {
+        drop_duplicates(t);
+    } else if (rule.action == DROP_DUPLICATES) {
+        transaction_blame_duplicate(t, detail);
+        transaction_diagnose(t);
+    } else if (rule.action == REFUSE_ACK) {
+        transaction_blame_ack(t, error, detail);
+        transaction_diagnose(t);
+    } else {
+        (void)err_set(&t->result.refusal.text, "%.*s", SLICE_ARGS(error));
+        t->result.refusal.precondition = detail;
+        transaction_refuse(t);
+    }
+}
+
+static void on_ran(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    const PGresult *r = outcome->result;
-    enum batch_end end = transaction_limit_end(t, outcome);
+    struct rule rule = rule_of(outcome);
+    enum batch_end end = limit_end(t, outcome, rule.action);
     t->pg.job.impatient = false;
     if (end != BATCH_DONE) {
-        run_later(t, end);
+        enqueue_again(t, end);
         return;
     }
     batch_member_end(&t->limit.member, BATCH_DONE);
-    if (outcome->status != PG_DONE) {
-        failed(t, outcome);
-        return;
-    }
-    if (!pg_is_null(r, 0, TXN_OUTCOME)) {
-        transaction_committed(t, pg_get_bytes(r, 0, TXN_OUTCOME));
-        return;
-    }
-    struct slice state = pg_get_bytes(r, 0, TXN_STATE), detail = pg_get_bytes(r, 0, TXN_DETAIL);
-    if (slice_is(state, SQLSTATE_NEEDS_DEAD_LETTERS))
-        need_dead_letters(t, detail);
-    else if (slice_is(state, SQLSTATE_NEEDS_HASHES))
-        ack_restore_start(t->w, t->r, &t->pg, detail, restored);
-    else if (slice_is(state, SQLSTATE_KEYED_JOB_STARTED))
-        run_with_keyed_pushes(t);
-    else if (slice_is(state, SQLSTATE_CONFLICT))
-        check_conflict(t, detail);
-    else if (slice_is(state, SQLSTATE_DUPLICATE) && transaction_mark_duplicates(t, detail))
-        duplicates_marked(t);
+    if (rule.action == ANSWER_COMMIT)
+        transaction_committed(t, pg_get_bytes(outcome->result, 0, TXN_OUTCOME));
+    else if (rule.action == FAIL)
+        fail(t, outcome);
     else
-        transaction_refused(t, state, pg_get_bytes(r, 0, TXN_ERROR), detail);
+        on_rolled_back(t, rule, outcome->result);
 }
 
+static void on_merged_ran(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct transaction *merged = TABLE_OWNER(job, struct transaction, pg.job);
+    struct batch *batch = merged->batch;
+    const PGresult *r = outcome->result;
+    enum action action = rule_of(outcome).action;
+    enum batch_end end = merged->attempt.limited ? limit_end(merged, outcome, action) : BATCH_DONE;
+    if (end != BATCH_DONE) {
+        for (size_t i = 0; i < batch->count && end == BATCH_HELD; i++)
+            transaction_renew_id(transaction_of_member(batch->members[i]));
+        batch_end(batch, end, NULL);
+    } else if (action == ANSWER_COMMIT) {
+        transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));
+        batch_end(batch, BATCH_DONE, NULL);
+    } else if (action == RESTORE_HASHES) {
+        restore_hashes(merged, pg_get_bytes(r, 0, TXN_DETAIL));
+    } else if (action != FAIL) {
+        /* A refused retry is recorded, so an earlier try can no longer commit. */
+        batch_end(batch, BATCH_SPLIT, transaction_culprit(merged, pg_get_bytes(r, 0, TXN_DETAIL)));
+    } else if (!merged->pg.unsettled) {
+        batch_end(batch, BATCH_SPLIT, NULL);
+    } else {
+        for (size_t i = 0; i < batch->count; i++)
+            transaction_answer_unknown(transaction_of_member(batch->members[i]));
+        batch_end(batch, BATCH_DONE, NULL);
+    }
+}
+
+/* An impatient attempt soon gives up on a lock, so that it does not hold up other transactions. */
 static void run(struct transaction *t)
 {
+    bool merged = t->batch != NULL;
+    t->state = TXN_RUNNING;
     t->pg.reads = false;
-    t->pg.job.impatient = t->limited && t->group_count > 0;
-    pg_call_run(&t->pg, &transaction_statement, transaction_build, run_done);
+    t->pg.job.impatient = merged || (t->attempt.limited && t->attempt.group_count > 0);
+    pg_call_run(&t->pg, &transaction_statement, transaction_build, merged ? on_merged_ran : on_ran);
 }
 
-static void limited_refuse(struct push_limit *limit, const struct push_refusal *refusal)
-{
-    push_refusal_answer(refusal, limit->r);
-}
+/* The state machine */
 
-void transaction_limiter_start(struct worker *w)
+/* The step of the transaction's state has ended. Starts the next one. */
+static void resume(struct transaction *t)
 {
-    static const struct push_limit_kind kind = {.run = transaction_batch_run,
-                                                .run_alone = run_alone,
-                                                .max_kv_count = TXN_MAX_KV_OPS,
-                                                .refuse = limited_refuse};
-    w->transaction_limiter = push_limiter_new(w, w->transaction_lane, &kind);
-}
-
-enum batch_end transaction_limit_end(const struct transaction *t, const struct pg_outcome *outcome)
-{
-    const PGresult *r = outcome->result;
-    if (outcome->status != PG_DONE)
-        return t->pg.job.impatient && batch_is_blocked(&t->pg, outcome) ? BATCH_BLOCKED
-                                                                        : BATCH_DONE;
-    bool full = pg_is_null(r, 0, TXN_OUTCOME) &&
-                slice_is(pg_get_bytes(r, 0, TXN_STATE), SQLSTATE_NEEDS_ROOM);
-    return full ? BATCH_HELD : BATCH_DONE;
-}
-
-static void submit(struct transaction *t)
-{
-    push_delays_collect(request_arena(t->r), t->pushes, t->push_count, &t->timers);
-    transaction_member_init(t);
-    if (push_room_limited(t->w, &t->limit.demand) != NULL)
-        limit_enter(t, false);
-    else
-        batcher_add(&batcher, t->w, &t->limit.member);
-}
-
-static void keys_claimed(void *owner)
-{
-    struct transaction *t = owner;
-    for (size_t i = 0; i < t->push_count; i++)
-        t->checks_keys |= push_key_is_held(&t->pushes[i]);
-    arrange_pushes(t);
-    submit(t);
-}
-
-static void gate_done(struct push_gate *gate, enum push_gate_result result)
-{
-    struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
-    if (push_items_lack_key(t->w, t->r, t->pushes, t->push_count) ||
-        timer_ops_lack_key(t->w, t->r, &t->timers))
-        return;
-    if (gate->unspread)
-        arrange_pushes(t);
-    if (transaction_refuse_misplaced(t))
-        return;
-    const struct push_keys keys = {.w = t->w,
-                                   .r = t->r,
-                                   .items = t->pushes,
-                                   .count = t->push_count,
-                                   .deadline_ms = t->pg.job.deadline_ms,
-                                   .leaves_repeats = true,
-                                   .committed = &t->committed,
-                                   .done = keys_claimed,
-                                   .owner = t};
-    if (result == GATE_TIMEOUT)
-        failed(t, &(struct pg_outcome){.status = PG_NOT_SENT, .text = GATE_TIMEOUT_TEXT});
-    else if (t->push_count == 0 || !push_keys_claim(&keys))
-        submit(t);
-}
-
-/* A transaction with an ack or a lease is a step of consuming, which happens for each message. */
-static void open_audits(struct transaction *t)
-{
-    if (t->ack_count > 0 || t->names_leases)
-        return;
-    kv_audit_open(&t->kv, t->r, &t->pg);
-    timer_ops_audit_open(&t->timers, t->r, &t->pg);
-    transaction_audit_positions(t);
-}
-
-static void start(struct transaction *t)
-{
-    open_audits(t);
-    arrange_pushes(t);
-    for (size_t i = 0; i < t->cursor_count && t->w->settings.ack_registry; i++)
-        recognise(t, t->cursors[i]);
-    for (size_t i = 0; i < t->group_count; i++)
-        push_gate_add(&t->gate, t->w, t->groups[i].queue, t->groups[i].partition);
-    t->gate.stores |= t->push_count > 0 || timer_ops_schedule(&t->timers);
-    push_gate_wait(&t->gate, t->w, t->r, t->pg.job.deadline_ms, gate_done);
-}
-
-static void links_read(struct push_links *links, enum push_links_result result,
-                       const struct pg_outcome *outcome)
-{
-    struct transaction *t = TABLE_OWNER(links, struct transaction, links);
-    if (result == LINKS_READ) {
-        if (!storage_refuses(t->w, t->r))
-            start(t);
-    } else if (result == LINKS_NO_MEMORY) {
-        request_answer_overloaded(t->r);
-    } else if (result == LINKS_FAILED) {
-        failed(t, outcome);
-    } else {
-        struct txn_refusal refusal = {.status = result == LINKS_TOO_LARGE ? 413 : 200};
-        (void)snprintf(refusal.reason, sizeof refusal.reason, "%s",
-                       result == LINKS_TOO_LARGE ? "payload_too_large" : links->reason);
-        (void)err_set(&refusal.text, "operation %zu: %.200s", links->culprit, links->error.text);
-        transaction_refuse(t, &refusal, (struct slice){0});
+    switch (t->state) {
+    case TXN_NEW:
+        read_links(t);
+        break;
+    case TXN_READING_LINKS:
+        open_audits(t);
+        transaction_arrange(t);
+        transaction_recognise_acks(t);
+        wait_at_gate(t);
+        break;
+    case TXN_AT_GATE:
+        claim_keys(t);
+        break;
+    case TXN_CLAIMING_KEYS:
+        enqueue(t);
+        break;
+    case TXN_QUEUED:
+    case TXN_AMENDING:
+        run(t);
+        break;
+    case TXN_RUNNING:
+        die("a transaction is resumed during its attempt");
     }
 }
 
 /* True: the request was answered. */
-static bool lacks_room(struct transaction *t)
+static bool lacks_storage(struct transaction *t)
 {
-    if (t->push_count > 0 || timer_ops_schedule(&t->timers))
+    const struct txn_request *req = &t->request;
+    if (req->push_count > 0 || timer_ops_schedule(&req->timers))
         return storage_refuses(t->w, t->r);
-    return t->kv.grows && storage_refuses_values(t->w, t->r, t->ack_count + t->positions.count > 0);
+    return req->kv.grows &&
+           storage_refuses_values(t->w, t->r, req->ack_count + req->positions.count > 0);
 }
 
 void transaction_handle(const struct route_call *c)
 {
-    struct worker *w = c->w;
     struct transaction *t = arena_zarray(request_arena(c->r), 1, sizeof *t);
-    struct txn_refusal refusal = {0};
-    t->w = w;
+    struct txn_request *req = &t->request;
+    t->w = c->w;
     t->r = c->r;
-    t->id = uuid_v7();
+    t->attempt.id = uuid_v7();
     admission_call_init(t->r, &t->pg);
     if (!admission_dispatched_before(t->r))
-        WORKER_COUNT(w, transactions, 1);
-    if (!transaction_parse(t, &refusal)) {
-        if (refusal.status == 429)
-            request_answer_overloaded(c->r);
-        else if (refusal.status != PUSH_BINARY_WAITS)
-            transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (t->hopeless.text.p != NULL) {
-        refusal = (struct txn_refusal){.status = 200, .reason = "ack_rejected"};
-        (void)err_set(&refusal.text, "operation %zu: %.*s", t->hopeless.index,
-                      SLICE_ARGS(t->hopeless.text));
-        transaction_refuse(t, &refusal, (struct slice){0});
-    } else if (t->entry_count + t->kv.count + t->timers.count + t->positions.count == 0) {
+        WORKER_COUNT(t->w, transactions, 1);
+    if (!transaction_parse(t->w, t->r, req, &t->result.refusal)) {
+        if (t->result.refusal.status == 429)
+            request_answer_overloaded(t->r);
+        else if (t->result.refusal.status != PUSH_BINARY_WAITS)
+            transaction_refuse(t);
+    } else if (req->entry_count + req->kv.count + req->timers.count + req->positions.count == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if (request_input_accept(c->r) && !lacks_room(t)) {
-        if (t->links.count > 0)
-            push_links_read(&t->links, w, c->r, &t->pg, links_read);
-        else
-            start(t);
+    } else if (request_input_accept(t->r) && !lacks_storage(t)) {
+        resume(t);
     }
 }

@@ -1,8 +1,8 @@
 /* A transaction as one statement: the parameters of log_transaction_call_v2. */
+#include "worker/transaction/transaction_build.h"
 #include "shm/lease_index.h"
 #include "worker/ack/ack_hash_params.h"
 #include "worker/push/push_key.h"
-#include "worker/transaction/transaction.h"
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
 
@@ -40,8 +40,8 @@ void transaction_build_hashes(const struct transaction *t, struct pg_params *par
 {
     struct buf marks = {0};
     pg_array_begin(params, PG_BYTEA);
-    for (size_t at = 0; at < t->cursor_count; at++) {
-        const struct txn_cursor *c = t->cursors[at];
+    for (size_t at = 0; at < t->request.cursor_count; at++) {
+        const struct txn_cursor *c = t->request.cursors[at];
         buf_clear(&marks);
         for (size_t i = 0; i < c->count; i++)
             buf_put(&marks, c->acks[i]->hash.bytes, TXN_HASH_SIZE);
@@ -58,8 +58,8 @@ static void build_statuses(const struct transaction *t, struct pg_params *params
         [ACK_COMPLETED] = 'c', [ACK_FAILED] = 'f', [ACK_RETRY] = 'r', [ACK_DLQ] = 'd'};
     struct buf marks = {0};
     pg_array_begin(params, PG_TEXT);
-    for (size_t at = 0; at < t->cursor_count; at++) {
-        const struct txn_cursor *c = t->cursors[at];
+    for (size_t at = 0; at < t->request.cursor_count; at++) {
+        const struct txn_cursor *c = t->request.cursors[at];
         buf_clear(&marks);
         for (size_t i = 0; i < c->count; i++)
             buf_putc(&marks, letters[c->acks[i]->status]);
@@ -72,17 +72,17 @@ static void build_statuses(const struct transaction *t, struct pg_params *params
 static void build_acks(const struct transaction *t, struct pg_params *params)
 {
     pg_array_begin(params, PG_TEXT);
-    for (size_t i = 0; i < t->lease_count; i++)
-        pg_array_bytes(params, t->leases[i]);
-    if (t->names_leases && t->lease_count == 0)
+    for (size_t i = 0; i < t->request.lease_count; i++)
+        pg_array_bytes(params, t->request.leases[i]);
+    if (t->request.names_leases && t->request.lease_count == 0)
         pg_array_bytes(params, SLICE_LITERAL("")); /* leases are named, none of them can be held */
     pg_array_end(params);
-    struct txn_cursor *const *c = t->cursors;
-    PG_ARRAY(params, PG_UUID, t->cursor_count, &c[i]->partition_id);
-    PG_ARRAY(params, PG_TEXT, t->cursor_count, c[i]->group);
-    PG_ARRAY(params, PG_TEXT, t->cursor_count, c[i]->lease);
-    PG_ARRAY_IF(params, PG_INT8, t->cursor_count, c[i]->recognised, c[i]->batch.batch_end);
-    PG_ARRAY_IF(params, PG_INT4, t->cursor_count, c[i]->recognised,
+    struct txn_cursor *const *c = t->request.cursors;
+    PG_ARRAY(params, PG_UUID, t->request.cursor_count, &c[i]->partition_id);
+    PG_ARRAY(params, PG_TEXT, t->request.cursor_count, c[i]->group);
+    PG_ARRAY(params, PG_TEXT, t->request.cursor_count, c[i]->lease);
+    PG_ARRAY_IF(params, PG_INT8, t->request.cursor_count, c[i]->recognised, c[i]->batch.batch_end);
+    PG_ARRAY_IF(params, PG_INT4, t->request.cursor_count, c[i]->recognised,
                 (int32_t)c[i]->batch.message_count);
     transaction_build_hashes(t, params);
     build_statuses(t, params);
@@ -90,23 +90,25 @@ static void build_acks(const struct transaction *t, struct pg_params *params)
 
 static void build_dead_letters(const struct transaction *t, struct pg_params *params)
 {
-    const struct txn_dead_letter *d = t->dead_letters;
-    PG_ARRAY(params, PG_INT4, t->dead_count, (int32_t)d[i].cursor + 1);
-    PG_ARRAY(params, PG_INT8, t->dead_count, d[i].letter.offset);
-    PG_ARRAY_IF(params, PG_UUID, t->dead_count, d[i].letter.readable, &d[i].letter.message_id);
-    PG_ARRAY(params, PG_BYTEA, t->dead_count, d[i].letter.transaction_id);
-    PG_ARRAY_IF(params, PG_BYTEA, t->dead_count, d[i].letter.readable, d[i].letter.payload);
-    PG_ARRAY(params, PG_TEXT, t->dead_count, d[i].letter.reason);
+    const struct txn_dead_letter *d = t->attempt.dead_letters;
+    PG_ARRAY(params, PG_INT4, t->attempt.dead_count, (int32_t)d[i].cursor + 1);
+    PG_ARRAY(params, PG_INT8, t->attempt.dead_count, d[i].letter.offset);
+    PG_ARRAY_IF(params, PG_UUID, t->attempt.dead_count, d[i].letter.readable,
+                &d[i].letter.message_id);
+    PG_ARRAY(params, PG_BYTEA, t->attempt.dead_count, d[i].letter.transaction_id);
+    PG_ARRAY_IF(params, PG_BYTEA, t->attempt.dead_count, d[i].letter.readable, d[i].letter.payload);
+    PG_ARRAY(params, PG_TEXT, t->attempt.dead_count, d[i].letter.reason);
 }
 
 /* NULL unless SQL needs them and the lease index knows them all. */
 static void build_lease_partitions(const struct transaction *t, struct pg_params *params)
 {
     struct buf one = {0}, all = {0};
-    bool known = transaction_seeks_leases(t);
-    for (size_t i = 0; known && i < t->lease_count; i++) {
+    bool known = transaction_seeks_leases(&t->request);
+    for (size_t i = 0; known && i < t->request.lease_count; i++) {
         buf_clear(&one);
-        known = lease_index_find(t->w->shm, lease_index_key(t->leases[i], t->pg.job.scope), &one) &&
+        known = lease_index_find(t->w->shm, lease_index_key(t->request.leases[i], t->pg.job.scope),
+                                 &one) &&
                 all.n < LEASE_PARTITIONS_MAX * sizeof(struct uuid);
         buf_put_slice(&all, buf_slice(&one));
     }
@@ -126,7 +128,7 @@ static void build_lease_partitions(const struct transaction *t, struct pg_params
 static void build_limits(const struct transaction *t, struct pg_params *params)
 {
     const struct push_demand *demands[BATCH_MAX_MEMBERS] = {&t->limit.demand};
-    size_t count = !t->limited ? 0 : t->batch != NULL ? t->batch->count : 1;
+    size_t count = !t->attempt.limited ? 0 : t->batch != NULL ? t->batch->count : 1;
     for (size_t i = 0; i < count && t->batch != NULL; i++)
         demands[i] = &transaction_of_member(t->batch->members[i])->limit.demand;
     push_room_bind(demands, count, params);
@@ -136,18 +138,19 @@ static void build_limits(const struct transaction *t, struct pg_params *params)
 static void build_errors(const struct transaction *t, struct pg_params *params)
 {
     bool needed = false;
-    for (size_t i = 0; i < t->cursor_count; i++)
-        for (size_t k = 0; k < t->cursors[i]->count; k++)
-            needed |= !t->cursors[i]->all_completed || t->cursors[i]->acks[k]->result.p != NULL ||
-                      t->cursors[i]->acks[k]->names_offset;
+    for (size_t i = 0; i < t->request.cursor_count; i++)
+        for (size_t k = 0; k < t->request.cursors[i]->count; k++)
+            needed |= !t->request.cursors[i]->all_completed ||
+                      t->request.cursors[i]->acks[k]->result.p != NULL ||
+                      t->request.cursors[i]->acks[k]->names_offset;
     if (!needed) {
         pg_param_null(params);
         return;
     }
     struct buf json = {0};
-    for (size_t i = 0; i < t->cursor_count; i++) {
+    for (size_t i = 0; i < t->request.cursor_count; i++) {
         buf_putc(&json, i == 0 ? '[' : ',');
-        ack_errors_write(&json, t->cursors[i]->acks, t->cursors[i]->count);
+        ack_errors_write(&json, t->request.cursors[i]->acks, t->request.cursors[i]->count);
     }
     buf_putc(&json, ']');
     pg_param_text(params, buf_slice(&json));
@@ -157,12 +160,12 @@ static void build_errors(const struct transaction *t, struct pg_params *params)
 /* The stored jobs that make pushes duplicates. */
 static void build_keys(const struct transaction *t, struct pg_params *params)
 {
-    const struct push_key **keys =
-        (const struct push_key **)arena_zarray(request_arena(t->r), t->push_count, sizeof *keys);
+    const struct push_key **keys = (const struct push_key **)arena_zarray(
+        request_arena(t->r), t->request.push_count, sizeof *keys);
     size_t count = 0;
-    for (size_t i = 0; t->checks_keys && i < t->push_count; i++)
-        if (push_key_is_held(&t->pushes[i]))
-            keys[count++] = t->pushes[i].key;
+    for (size_t i = 0; t->attempt.checks_keys && i < t->request.push_count; i++)
+        if (push_key_is_held(&t->request.pushes[i]))
+            keys[count++] = t->request.pushes[i].key;
     PG_ARRAY(params, PG_BYTEA, count, keys[i]->digest);
     PG_ARRAY(params, PG_UUID, count, &keys[i]->holder->message.id);
 }
@@ -170,16 +173,18 @@ static void build_keys(const struct transaction *t, struct pg_params *params)
 /* Lets SQL tell whether the member that repeats a delayed message has also acked it. */
 static void build_members(const struct transaction *t, struct pg_params *params)
 {
-    if (t->batch == NULL || t->timers.count == 0) {
+    if (t->batch == NULL || t->request.timers.count == 0) {
         pg_param_null(params);
         return;
     }
     pg_array_begin(params, PG_INT4);
     for (size_t i = 0; i < t->batch->count; i++)
-        for (size_t n = transaction_of_member(t->batch->members[i])->timers.count; n > 0; n--)
+        for (size_t n = transaction_of_member(t->batch->members[i])->request.timers.count; n > 0;
+             n--)
             pg_array_int4(params, (int32_t)i);
     for (size_t i = 0; i < t->batch->count; i++)
-        for (size_t n = transaction_of_member(t->batch->members[i])->cursor_count; n > 0; n--)
+        for (size_t n = transaction_of_member(t->batch->members[i])->request.cursor_count; n > 0;
+             n--)
             pg_array_int4(params, (int32_t)i);
     pg_array_end(params);
 }
@@ -188,35 +193,39 @@ static void make_segments(struct transaction *t)
 {
     struct arena *arena = request_arena(t->r);
     size_t count = 0;
-    const struct store_segment *stored = t->segments =
-        push_groups_segments(arena, t->groups, t->group_count);
-    t->segment_count = t->group_count;
-    if (t->timers.count == 0)
+    const struct store_segment *stored = t->attempt.segments =
+        push_groups_segments(arena, t->attempt.groups, t->attempt.group_count);
+    t->attempt.segment_count = t->attempt.group_count;
+    if (t->request.timers.count == 0)
         return;
-    const struct store_segment *probes = push_items_probes(arena, t->pushes, t->push_count, &count);
-    t->segment_count += count;
-    t->segments = arena_zarray(arena, t->segment_count, sizeof *t->segments);
-    for (size_t i = 0; i < t->segment_count; i++)
-        t->segments[i] = i < t->group_count ? stored[i] : probes[i - t->group_count];
+    const struct store_segment *probes =
+        push_items_probes(arena, t->request.pushes, t->request.push_count, &count);
+    t->attempt.segment_count += count;
+    t->attempt.segments =
+        arena_zarray(arena, t->attempt.segment_count, sizeof *t->attempt.segments);
+    for (size_t i = 0; i < t->attempt.segment_count; i++)
+        t->attempt.segments[i] =
+            i < t->attempt.group_count ? stored[i] : probes[i - t->attempt.group_count];
 }
 
 void transaction_build(struct pg_job *job, struct pg_params *params)
 {
     struct transaction *t = TABLE_OWNER(job, struct transaction, pg.job);
-    if (t->segments == NULL)
+    if (t->attempt.segments == NULL)
         make_segments(t);
-    store_bind(push_store(t->w), t->segments, t->segment_count, &t->id, t->pg.unsettled, params);
-    if (t->kv.count > 0) {
-        kv_ops_bind(&t->kv, params);
+    store_bind(push_store(t->w), t->attempt.segments, t->attempt.segment_count, &t->attempt.id,
+               t->pg.unsettled, params);
+    if (t->request.kv.count > 0) {
+        kv_ops_bind(&t->request.kv, params);
     } else {
         pg_param_null(params);
         pg_param_null(params);
     }
-    timer_ops_bind(t->w, &t->timers, params);
+    timer_ops_bind(t->w, &t->request.timers, params);
     build_acks(t, params);
     build_dead_letters(t, params);
-    if (t->positions.count > 0)
-        pg_param_text(params, t->positions.json);
+    if (t->request.positions.count > 0)
+        pg_param_text(params, t->request.positions.json);
     else
         pg_param_null(params);
     build_lease_partitions(t, params);
@@ -224,6 +233,6 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     build_errors(t, params);
     build_keys(t, params);
     build_members(t, params);
-    timer_ops_bind_flows(&t->timers, params);
-    push_conditions_bind(t->groups, t->group_count, params);
+    timer_ops_bind_flows(&t->request.timers, params);
+    push_conditions_bind(t->attempt.groups, t->attempt.group_count, params);
 }

@@ -1,5 +1,5 @@
 /* The `positions` of a transaction: read into the JSON that positions_rows_v1 takes. */
-#include "worker/transaction/transaction.h"
+#include "worker/transaction/transaction_parse.h"
 
 #include "base/subscription.h"
 #include "wire/json_field.h"
@@ -57,28 +57,29 @@ static void position_write(const struct position *p, struct buf *json)
     buf_putc(json, '}');
 }
 
-static void position_note(struct transaction *t, const struct position *p)
+static void position_note(struct txn_request *req, const struct position *p)
 {
-    struct txn_seek *seeks = t->positions.seeks;
-    size_t n = t->positions.seek_count;
+    struct txn_seek *seeks = req->positions.seeks;
+    size_t n = req->positions.seek_count;
     if (n == 0 || !slice_equal(seeks[n - 1].queue, p->queue) ||
         !slice_equal(seeks[n - 1].group, p->group))
-        seeks[t->positions.seek_count++] = (struct txn_seek){.queue = p->queue,
-                                                             .group = p->group,
-                                                             .partition = p->partition,
-                                                             .offset = p->removes ? -1 : p->offset};
-    seeks[t->positions.seek_count - 1].count++;
-    t->positions.count++;
+        seeks[req->positions.seek_count++] =
+            (struct txn_seek){.queue = p->queue,
+                              .group = p->group,
+                              .partition = p->partition,
+                              .offset = p->removes ? -1 : p->offset};
+    seeks[req->positions.seek_count - 1].count++;
+    req->positions.count++;
 }
 
-static bool position_add(struct transaction *t, struct json_iter *it, struct buf *json,
-                         struct txn_refusal *refusal)
+static bool position_add(struct worker *w, struct request *r, struct json_iter *it,
+                         struct txn_request *req, struct buf *json, struct txn_refusal *refusal)
 {
     struct position p = {.partition = SLICE_LITERAL("Default"),
-                         .mode = slice_of(t->w->settings.default_subscription_mode)};
-    if (!position_read(it, request_arena(t->r), &p, &refusal->text))
+                         .mode = slice_of(w->settings.default_subscription_mode)};
+    if (!position_read(it, request_arena(r), &p, &refusal->text))
         return false;
-    int status = scope_queue(scope_of(t->r), "queue", &p.queue, &refusal->text);
+    int status = scope_queue(scope_of(r), "queue", &p.queue, &refusal->text);
     if (status == 403)
         refusal->status = status;
     if (status != 0)
@@ -88,14 +89,14 @@ static bool position_add(struct transaction *t, struct json_iter *it, struct buf
         return err_set(&refusal->text, "metadata has %zu bytes, the limit is %d", p.metadata.n,
                        METADATA_MAX_BYTES);
     }
-    buf_putc(json, t->positions.count == 0 ? '[' : ',');
+    buf_putc(json, req->positions.count == 0 ? '[' : ',');
     position_write(&p, json);
-    position_note(t, &p);
+    position_note(req, &p);
     return true;
 }
 
-bool transaction_parse_positions(struct transaction *t, struct json_value list,
-                                 struct txn_refusal *refusal)
+bool transaction_parse_positions(struct worker *w, struct request *r, struct json_value list,
+                                 struct txn_request *req, struct txn_refusal *refusal)
 {
     if (!json_present(list))
         return true;
@@ -111,21 +112,21 @@ bool transaction_parse_positions(struct transaction *t, struct json_value list,
         return err_set(&refusal->text, "positions has %zu elements, the limit is %d", count,
                        POSITIONS_MAX);
     refusal->status = 200; /* a malformed element is reported as a rollback */
-    t->positions.seeks = arena_zarray(request_arena(t->r), count, sizeof *t->positions.seeks);
+    req->positions.seeks = arena_zarray(request_arena(r), count, sizeof *req->positions.seeks);
     struct buf json = {0};
     bool ok = true;
     for (struct json_iter it = json_iterate(list); ok && json_more(&it);)
-        ok = position_add(t, &it, &json, refusal);
+        ok = position_add(w, r, &it, req, &json, refusal);
     buf_putc(&json, ']');
-    t->positions.json = arena_copy(request_arena(t->r), buf_slice(&json));
+    req->positions.json = arena_copy(request_arena(r), buf_slice(&json));
     buf_free(&json);
-    return ok || err_prefix(&refusal->text, "positions[%zu]", t->positions.count);
+    return ok || err_prefix(&refusal->text, "positions[%zu]", req->positions.count);
 }
 
 void transaction_audit_positions(struct transaction *t)
 {
-    for (size_t i = 0; i < t->positions.seek_count; i++) {
-        struct txn_seek *s = &t->positions.seeks[i];
+    for (size_t i = 0; i < t->request.positions.seek_count; i++) {
+        struct txn_seek *s = &t->request.positions.seeks[i];
         s->audit = AUDIT_WATCH(t, "group.position", {"queue", s->queue}, {"group", s->group});
         if (s->count > 1)
             continue;

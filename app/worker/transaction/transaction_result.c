@@ -1,5 +1,5 @@
 /* What follows the commit of a transaction, and its answer. */
-#include "worker/transaction/transaction.h"
+#include "worker/transaction/transaction_answer.h"
 
 #include "fcgi/request_input.h"
 #include "log/job_id.h"
@@ -47,15 +47,15 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
     struct worker *w = t->w;
     struct json_value element = {0};
     struct json_iter it = json_iterate(pushes);
-    for (size_t i = 0; i < t->segment_count; i++) {
-        const struct store_segment *g = &t->segments[i];
+    for (size_t i = 0; i < t->attempt.segment_count; i++) {
+        const struct store_segment *g = &t->attempt.segments[i];
         struct dedup_news news;
         (void)json_next(&it, &element);
         if (read_push(t, element, &news))
             store_note(push_store(w), g, news);
         if (g->probe)
             continue;
-        push_items_locate(t->groups[i].items, g->count, news.base);
+        push_items_locate(t->attempt.groups[i].items, g->count, news.base);
         wake_pushed(w, g->queue, g->partition, &news.partition_id, news.base, g->count);
         WORKER_COUNT(w, push_messages, g->count);
         WORKER_COUNT(w, push_segments, 1);
@@ -66,14 +66,11 @@ static void note_acks(struct transaction *t, struct json_iter *it)
 {
     struct worker *w = t->w;
     struct json_value element, queue, released, dlq, redelivered, warning, misplaced;
-    const struct json_field fields[] = {{"queue", &queue},
-                                        {"released", &released},
-                                        {"dlq", &dlq},
-                                        {"redelivered", &redelivered},
-                                        {"warning", &warning},
-                                        {"misplaced", &misplaced}};
-    for (size_t at = 0; at < t->cursor_count; at++) {
-        struct txn_cursor *c = t->cursors[at];
+    const struct json_field fields[] = {{"queue", &queue},     {"released", &released},
+                                        {"dlq", &dlq},         {"redelivered", &redelivered},
+                                        {"warning", &warning}, {"misplaced", &misplaced}};
+    for (size_t at = 0; at < t->request.cursor_count; at++) {
+        struct txn_cursor *c = t->request.cursors[at];
         struct slice name;
         struct uuid lease;
         struct err err;
@@ -102,15 +99,15 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         }
         if (released.type == JSON_TRUE)
             wake_released(w, queue_hash, c->group, &c->partition_id,
-                          !c->all_completed || !t->names_leases);
+                          !c->all_completed || !t->request.names_leases);
     }
-    WORKER_COUNT(w, ack_items, t->ack_count);
+    WORKER_COUNT(w, ack_items, t->request.ack_count);
 }
 
 static void warn_of_redelivery(const struct transaction *t)
 {
-    for (size_t i = 0; i < t->entry_count; i++) {
-        if (t->entries[i].push != NULL || !t->entries[i].ack->redelivers)
+    for (size_t i = 0; i < t->request.entry_count; i++) {
+        if (t->request.entries[i].push != NULL || !t->request.entries[i].ack->redelivers)
             continue;
         request_warn(t->r,
                      "operation %zu completes a message after a nack in its partition, so it is "
@@ -126,13 +123,13 @@ static bool push_is_repeat(const struct push_item *push)
     return push->leader != NULL || push->status == PUSH_DUPLICATE;
 }
 
-static void write_counts(const struct transaction *t, struct buf *body)
+static void write_counts(const struct txn_request *req, struct buf *body)
 {
     size_t repeats = 0;
-    for (size_t i = 0; i < t->push_count; i++)
-        repeats += push_is_repeat(&t->pushes[i]);
-    buf_printf(body, ",\"pushed\":%zu,\"duplicate\":%zu,\"acked\":%zu", t->push_count - repeats,
-               repeats, t->ack_count);
+    for (size_t i = 0; i < req->push_count; i++)
+        repeats += push_is_repeat(&req->pushes[i]);
+    buf_printf(body, ",\"pushed\":%zu,\"duplicate\":%zu,\"acked\":%zu", req->push_count - repeats,
+               repeats, req->ack_count);
 }
 
 static void write_entry(struct buf *body, size_t index, const struct txn_entry *entry)
@@ -176,32 +173,33 @@ static void write_rider_head(struct buf *body, size_t index, size_t place, const
 static void write_kv(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     struct json_value element;
-    for (size_t i = 0, deletion = 0; i < t->kv.count; i++) {
+    for (size_t i = 0, deletion = 0; i < t->request.kv.count; i++) {
         struct slice text;
         struct err err;
         if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
             die("log_transaction_call_v2 has no result of kv operation %zu", i);
-        if (deletion < t->kv.deletion_count && t->kv.deletions[deletion].index == i)
-            kv_audit_result(&t->kv.deletions[deletion++], text);
-        write_rider_head(body, t->entry_count + i, i, "kv");
+        if (deletion < t->request.kv.deletion_count && t->request.kv.deletions[deletion].index == i)
+            kv_audit_result(&t->request.kv.deletions[deletion++], text);
+        write_rider_head(body, t->request.entry_count + i, i, "kv");
         buf_put(body, text.p + 1, text.n - 1);
     }
 }
 
 /* The elements of the request's `timers`. */
-static size_t timer_riders(const struct transaction *t)
+static size_t timer_riders(const struct txn_request *req)
 {
-    return t->timers.count - t->timers.pushed;
+    return req->timers.count - req->timers.pushed;
 }
 
 static void write_timers(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
+    const struct txn_request *req = &t->request;
     struct json_value element, status, deliver, txn;
     const struct json_field fields[] = {
         {"status", &status}, {"deliverUs", &deliver}, {"txn", &txn}};
     struct arena *arena = request_arena(t->r);
-    for (size_t i = 0; i < timer_riders(t); i++) {
+    for (size_t i = 0; i < timer_riders(req); i++) {
         struct slice word, hex, id = {0};
         struct err err;
         int64_t deliver_us = 0;
@@ -214,9 +212,9 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
             if (hex_decode(hex, (uint8_t *)bytes))
                 id = (struct slice){bytes, hex.n / 2};
         }
-        timer_op_audit_result(&t->timers.list[i], word);
-        write_rider_head(body, t->entry_count + t->kv.count + i, i, "timer");
-        timer_op_write(&t->timers.list[i], word, deliver_us, id, body);
+        timer_op_audit_result(&req->timers.list[i], word);
+        write_rider_head(body, req->entry_count + req->kv.count + i, i, "timer");
+        timer_op_write(&req->timers.list[i], word, deliver_us, id, body);
         buf_putc(body, '}');
     }
 }
@@ -226,60 +224,62 @@ static void note_delays(const struct transaction *t, struct json_iter *it)
 {
     struct push_postponed postponed = {0};
     struct json_value element, postpones;
-    for (size_t i = timer_riders(t); i < t->timers.count; i++)
+    for (size_t i = timer_riders(&t->request); i < t->request.timers.count; i++)
         if (json_next(it, &element) &&
             json_pick(element, &(struct json_field){"postpones", &postpones}, 1, NULL) &&
             postpones.type == JSON_TRUE)
-            push_postponed_add(&postponed, &t->timers.list[i]);
+            push_postponed_add(&postponed, &t->request.timers.list[i]);
     push_postponed_warn(&postponed, t->r);
-    flow_warn_duplicates(t->r, t->pushes, t->push_count);
+    flow_warn_duplicates(t->r, t->request.pushes, t->request.push_count);
 }
 
 static void note_positions(const struct transaction *t)
 {
-    const struct txn_seek *seeks = t->positions.seeks;
-    for (size_t i = 0; i < t->positions.seek_count; i++) {
+    const struct txn_seek *seeks = t->request.positions.seeks;
+    for (size_t i = 0; i < t->request.positions.seek_count; i++) {
         audit_done(seeks[i].audit, seeks[i].count);
         if (i == 0 || !slice_equal(seeks[i].queue, seeks[i - 1].queue))
             wake_send(t->w, table_hash(seeks[i].queue, (struct slice){0}), 0, 0);
     }
 }
 
-static void write_positions(const struct transaction *t, struct buf *body)
+static void write_positions(const struct txn_request *req, struct buf *body)
 {
-    for (size_t i = 0; i < t->positions.count; i++) {
-        write_rider_head(body, t->entry_count + t->kv.count + timer_riders(t) + i, i, "position");
+    for (size_t i = 0; i < req->positions.count; i++) {
+        write_rider_head(body, req->entry_count + req->kv.count + timer_riders(req) + i, i,
+                         "position");
         BUF_PUT_LITERAL(body, "\"success\":true}");
     }
 }
 
 static void answer_committed(struct transaction *t, struct committed *c)
 {
+    const struct txn_request *req = &t->request;
     struct buf body = {0};
     note_acks(t, &c->acks);
     warn_of_redelivery(t);
     note_positions(t);
-    WORKER_COUNT(t->w, kv_operations, t->kv.count);
-    WORKER_COUNT(t->w, timer_operations, timer_riders(t));
-    WORKER_COUNT(t->w, push_messages, t->timers.pushed);
+    WORKER_COUNT(t->w, kv_operations, req->kv.count);
+    WORKER_COUNT(t->w, timer_operations, timer_riders(req));
+    WORKER_COUNT(t->w, push_messages, req->timers.pushed);
 
-    buf_reserve(&body, t->entry_count * 192 + 128);
-    push_links_warn_dropped(&t->links, "operation");
+    buf_reserve(&body, req->entry_count * 192 + 128);
+    push_links_warn_dropped(&req->links, "operation");
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
-    json_write_uuid(&body, &t->id);
+    json_write_uuid(&body, &t->attempt.id);
     BUF_PUT_LITERAL(&body, ",\"success\":true");
-    if (t->counts_only)
-        write_counts(t, &body);
+    if (req->counts_only)
+        write_counts(req, &body);
     BUF_PUT_LITERAL(&body, ",\"results\":[");
-    for (size_t i = 0; i < t->entry_count && !t->counts_only; i++) {
+    for (size_t i = 0; i < req->entry_count && !req->counts_only; i++) {
         if (i > 0)
             buf_putc(&body, ',');
-        write_entry(&body, i, &t->entries[i]);
+        write_entry(&body, i, &req->entries[i]);
     }
     write_kv(t, &c->kv, &body);
     write_timers(t, &c->timers, &body);
     note_delays(t, &c->timers);
-    write_positions(t, &body);
+    write_positions(req, &body);
     BUF_PUT_LITERAL(&body, "]}");
     request_answer(t->r, 200, NULL, (struct slice){0}, &body);
 }
@@ -290,22 +290,22 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     const struct json_field fields[] = {
         {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
     struct err err;
-    t->committed = true;
+    t->result.committed = true;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
         die("log_transaction_call_v2 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);
-    timer_ops_tell_keeper(t->w, &t->timers);
+    timer_ops_tell_keeper(t->w, &t->request.timers);
     struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};
     if (t->batch == NULL) {
         answer_committed(t, &c);
         return;
     }
-    const struct push_item *copy = t->pushes;
+    const struct push_item *copy = t->request.pushes;
     for (size_t i = 0; i < t->batch->count; i++) {
         struct transaction *member = transaction_of_member(t->batch->members[i]);
-        for (size_t k = 0; k < member->push_count; k++, copy++)
+        for (size_t k = 0; k < member->request.push_count; k++, copy++)
             if (copy->logged)
-                push_item_locate(&member->pushes[k], copy->offset);
+                push_item_locate(&member->request.pushes[k], copy->offset);
         answer_committed(member, &c);
     }
 }

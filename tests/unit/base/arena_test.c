@@ -77,6 +77,23 @@ static void copies(void **state)
     arena_free(&a);
 }
 
+static void a_growing_array_keeps_its_elements(void **state)
+{
+    (void)state;
+    enum { COUNT = 100 };
+    struct arena a = {0};
+    size_t *array = NULL;
+    for (size_t n = 0; n < COUNT; n++) {
+        array = arena_grow(&a, array, n, sizeof *array);
+        assert_int_equal(array[n], 0);
+        array[n] = n + 1;
+        memset(arena_alloc(&a, 16), 0xff, 16); /* an array that had not grown would reach this */
+    }
+    for (size_t n = 0; n < COUNT; n++)
+        assert_int_equal(array[n], n + 1);
+    arena_free(&a);
+}
+
 static void array_that_overflows(void)
 {
     struct arena a = {0};
@@ -104,6 +121,7 @@ int main(void)
         cmocka_unit_test(allocations_are_aligned_and_apart),
         cmocka_unit_test(it_can_be_used_again_after_free),
         cmocka_unit_test(arrays_are_zeroed),
+        cmocka_unit_test(a_growing_array_keeps_its_elements),
         cmocka_unit_test(copies),
         cmocka_unit_test(sizes_that_overflow_die),
     };
