@@ -1495,6 +1495,85 @@ create type queen.ack_signal as (
     named bigint  -- completed messages before it that the call is sure to name
 );
 
+-- This type and the next five are the parts of a transaction (log_transaction_call_v3). An unused part has empty arrays.
+-- Hosts build them with row(...), which must list exactly the type's fields, so never alter one after its release.
+-- To pass a new value, add a last parameter with a default. To move it into its part, create a type with a new name
+-- and the function's next version, and keep the previous version as an adapter while its hosts may run.
+--
+-- The operations on keys, as of kv_apply_v1.
+create type queen.kv_part as (
+    ops jsonb,  -- NULL = none
+    value_texts text[]
+);
+
+-- A transaction's timers and delayed pushes, as of log_timers_apply_v1.
+create type queen.timers_part as (
+    ops text[],
+    queues text[],
+    keys text[],
+    partitions text[],
+    delays_us bigint[],
+    txns bytea[],
+    message_ids uuid[],
+    hashes bytea[],
+    flows jsonb,
+    members int[]  -- which of the merged transactions has sent each timer, and then each ack; NULL = not merged
+);
+
+-- A transaction's segments, as of log_push_multi_v1: each (queue, partition) once, and then the probes for delayed items.
+create type queen.pushes_part as (
+    queues text[],
+    partitions text[],
+    counts int[],
+    hashes bytea[],
+    verified_ids uuid[],        -- this and the next eight: the vouch and its suspects
+    verified_from bigint[],
+    verified bigint[],
+    verified_at timestamptz[],
+    unverified_at timestamptz[],
+    suspect_segments int[],
+    suspect_items int[],
+    suspect_counts int[],
+    suspect_offsets bigint[],
+    expected_offsets bigint[],  -- where each segment must begin; NULL = anywhere
+    expected_ids uuid[],        -- the id that its partition must have; NULL = any
+    key_digests bytea[],        -- with key_ids: the unique keys that made items duplicates, and the jobs that must still wait under them
+    key_ids uuid[]
+);
+
+-- A transaction's acks and leases.
+create type queen.acks_part as (
+    leases text[],               -- the lease ids that the request names
+    partition_ids uuid[],        -- this and the next seven: the fields of cursor_acks, aligned
+    groups text[],
+    workers text[],
+    batch_ends bigint[],
+    batch_counts int[],
+    hashes bytea[],
+    statuses text[],
+    errors jsonb,                -- a JSON array; NULL = none has any
+    lease_partition_ids uuid[],  -- all partitions that the leases may hold; NULL = unknown
+    restores boolean             -- the caller can restore purged hashes
+);
+
+-- The messages that a transaction files as dead letters: the fields of letter_snapshot, aligned.
+create type queen.letters_part as (
+    places int[],
+    offsets bigint[],
+    message_ids uuid[],
+    txns bytea[],
+    payloads bytea[],
+    errors text[]
+);
+
+-- What a transaction adds to queues with maxSize, as of queue_demands_v1.
+create type queen.limits_part as (
+    queues text[],  -- empty = the caller knows of no limit on its queues; NULL = maxSize is not checked
+    counts int[],
+    requests int[],
+    acked_by int[]  -- aligned with the acks' partition_ids
+);
+
 -- A transaction's acks of one cursor or job.
 create type queen.cursor_acks as (
     place int,         -- among those of the transaction, from 1

@@ -1,4 +1,4 @@
-/* A transaction as one statement: the parameters of log_transaction_call_v2. */
+/* A transaction as one statement: the parameters of log_transaction_call_v3. */
 #include "worker/transaction/transaction_build.h"
 #include "shm/lease_index.h"
 #include "worker/ack/ack_hash_params.h"
@@ -6,35 +6,35 @@
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
 
+/* Each row lists the fields of its type in sql/schema.sql. $1 to $17 are those of store_bind(). */
 const struct pg_statement transaction_statement = {
     .name = "transaction",
-    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v2(" STORE_ARGS
-           ", p_kv_ops => $18::jsonb, p_kv_values => $19,"
-           " p_timer_ops => $20, p_timer_queues => $21, p_timer_keys => $22,"
-           " p_timer_partitions => $23, p_timer_delays_us => $24, p_timer_txns => $25,"
-           " p_timer_ids => $26, p_timer_hashes => $27, p_timer_blobs => $28,"
-           " p_leases => $29, p_ack_pids => $30, p_ack_groups => $31, p_ack_workers => $32,"
-           " p_ack_ends => $33, p_ack_counts => $34, p_ack_hashes => $35, p_ack_statuses => $36,"
-           " p_dead_acks => $37, p_dead_offsets => $38, p_dead_ids => $39, p_dead_txns => $40,"
-           " p_dead_payloads => $41, p_dead_errors => $42,"
-           " p_positions => $43::jsonb, p_lease_pids => $44, p_restores => true,"
-           " p_limit_queues => $45, p_limit_counts => $46, p_limit_requests => $47,"
-           " p_limit_acked_by => $48, p_errors => $49::jsonb,"
-           " p_key_digests => $50, p_key_ids => $51, p_members => $52,"
-           " p_timer_flows => $53::jsonb, p_expected => $54, p_expected_ids => $55)",
+    .sql = "select outcome, state, error, detail from queen.log_transaction_call_v3("
+           "p_request_id => $9, p_retry => $10, p_push_blobs => $3,"
+           " p_pushes => row($15, $16, $1, $2, $4, $5, $6, $7, $8, $11, $12, $13, $14,"
+           " $18, $19, $20, $21),"
+           " p_kv => row($22::jsonb, $23),"
+           " p_timers => row($24, $25, $26, $27, $28, $29, $30, $31, $33::jsonb, $34),"
+           " p_timer_blobs => $32,"
+           " p_acks => row($35, $36, $37, $38, $39, $40, $41, $42, $43::jsonb, $44, true),"
+           " p_letters => row($45, $46, $47, $48, $49, $50),"
+           " p_positions => $51::jsonb,"
+           " p_limits => row($52, $53, $54, $55))",
     .param_count = 55,
-    .types = {STORE_TYPES, PG_TEXT, PG_TEXT_ARRAY, TIMER_PARAM_TYPES,
-              /* acks */
+    .types = {/* pushes, with their conditions and unique keys */
+              STORE_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
+              /* key/value */
+              PG_TEXT, PG_TEXT_ARRAY,
+              /* timers, with their flows and the members */
+              TIMER_PARAM_TYPES, PG_TEXT, PG_INT4_ARRAY,
+              /* acks, with their errors and the partitions of the leases */
               PG_TEXT_ARRAY, PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
-              PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY,
+              PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT, PG_UUID_ARRAY,
               /* dead letters */
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
-              /* positions, partitions of the leases */
-              PG_TEXT, PG_UUID_ARRAY, PUSH_ROOM_TYPES,
-              /* errors of the nacks, unique keys, members, flows, conditions */
-              PG_TEXT, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT4_ARRAY, PG_TEXT, PG_INT8_ARRAY,
-              PG_UUID_ARRAY}};
+              /* positions, limits */
+              PG_TEXT, PUSH_ROOM_TYPES}};
 
 void transaction_build_hashes(const struct transaction *t, struct pg_params *params)
 {
@@ -215,6 +215,8 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         make_segments(t);
     store_bind(push_store(t->w), t->attempt.segments, t->attempt.segment_count, &t->attempt.id,
                t->pg.unsettled, params);
+    push_conditions_bind(t->attempt.groups, t->attempt.group_count, params);
+    build_keys(t, params);
     if (t->request.kv.count > 0) {
         kv_ops_bind(&t->request.kv, params);
     } else {
@@ -222,17 +224,15 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     }
     timer_ops_bind(t->w, &t->request.timers, params);
+    timer_ops_bind_flows(&t->request.timers, params);
+    build_members(t, params);
     build_acks(t, params);
+    build_errors(t, params);
+    build_lease_partitions(t, params);
     build_dead_letters(t, params);
     if (t->request.positions.count > 0)
         pg_param_text(params, t->request.positions.json);
     else
         pg_param_null(params);
-    build_lease_partitions(t, params);
     build_limits(t, params);
-    build_errors(t, params);
-    build_keys(t, params);
-    build_members(t, params);
-    timer_ops_bind_flows(&t->request.timers, params);
-    push_conditions_bind(t->attempt.groups, t->attempt.group_count, params);
 }

@@ -35,7 +35,7 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
     *news = (struct dedup_news){0};
     if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
         !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
-        die("log_transaction_call_v2 does not say where a push went");
+        die("log_transaction_call_v3 does not say where a push went");
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
     return !t->pg.unsettled && json_present(accepted) && json_int64(created, &news->created_us) &&
@@ -76,7 +76,7 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 6, &err) ||
             !json_string(queue, request_arena(t->r), &name, &err))
-            die("log_transaction_call_v2 does not say what came of cursor %zu", at);
+            die("log_transaction_call_v3 does not say what came of cursor %zu", at);
         struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         struct ack_tokens again = ack_tokens_read(request_arena(t->r), redelivered);
         for (size_t i = 0; i < c->count; i++) {
@@ -178,7 +178,7 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
         struct err err;
         if (!json_next(it, &element) || !json_string(element, request_arena(t->r), &text, &err) ||
             text.n < 2)
-            die("log_transaction_call_v2 has no result of kv operation %zu", i);
+            die("log_transaction_call_v3 has no result of kv operation %zu", i);
         if (deletion < t->request.kv.deletion_count && t->request.kv.deletions[deletion].index == i)
             kv_audit_result(&t->request.kv.deletions[deletion++], text);
         write_rider_head(body, t->request.entry_count + i, i, "kv");
@@ -206,7 +206,7 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
         if (!json_next(it, &element) || !json_pick(element, fields, 3, &err) ||
             !json_string(status, arena, &word, &err) ||
             (json_present(deliver) && !json_int64(deliver, &deliver_us)))
-            die("log_transaction_call_v2 has no result of timer operation %zu", i);
+            die("log_transaction_call_v3 has no result of timer operation %zu", i);
         if (json_present(txn) && json_string(txn, arena, &hex, &err)) {
             char *bytes = arena_alloc(arena, hex.n / 2 + 1);
             if (hex_decode(hex, (uint8_t *)bytes))
@@ -292,7 +292,7 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     struct err err;
     t->result.committed = true;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
-        die("log_transaction_call_v2 answered something else than its JSON: %s", err.text);
+        die("log_transaction_call_v3 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);
     timer_ops_tell_keeper(t->w, &t->request.timers);
     struct committed c = {json_iterate(kv), json_iterate(timers), json_iterate(acks)};

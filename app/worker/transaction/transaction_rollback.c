@@ -49,7 +49,7 @@ static struct json_iter duplicates_of(struct slice detail)
     struct json_value whole, all;
     if (!json_validate(detail, &whole, NULL) ||
         !json_pick(whole, &(struct json_field){"all", &all}, 1, NULL))
-        die("log_transaction_call_v2 refuses with something else than JSON");
+        die("log_transaction_call_v3 refuses with something else than JSON");
     return json_iterate(all);
 }
 
@@ -63,9 +63,9 @@ static struct push_item *duplicate_next(const struct transaction *t, struct json
     struct json_iter numbers = json_iterate(element);
     for (size_t i = 0; i < 3; i++)
         if (!json_next(&numbers, &number) || !json_int64(number, &n[i]) || n[i] < 0)
-            die("log_transaction_call_v2 names a duplicate that cannot be read");
+            die("log_transaction_call_v3 names a duplicate that cannot be read");
     if ((size_t)n[0] >= t->attempt.segment_count || (size_t)n[1] >= t->attempt.segments[n[0]].count)
-        die("log_transaction_call_v2 names a duplicate that was not pushed");
+        die("log_transaction_call_v3 names a duplicate that was not pushed");
     struct push_item *item = push_segment_item(&t->attempt.segments[n[0]], (size_t)n[1]);
     push_item_locate(item, n[2]);
     return item;
@@ -102,7 +102,7 @@ static void duplicate_text(const struct transaction *t, const struct push_item *
                            struct err *text)
 {
     if (item == NULL)
-        die("log_transaction_call_v2 refuses a duplicate that it does not name");
+        die("log_transaction_call_v3 refuses a duplicate that it does not name");
     struct slice id = item->message.transaction_id;
     char place[40] = "with a delay";
     if (item->logged)
@@ -137,7 +137,7 @@ static bool delayed_refusal(const struct transaction *t, struct slice detail,
         !json_int64(timer, &place))
         return false;
     if (place < 0 || (size_t)place >= t->request.timers.count)
-        die("log_transaction_call_v2 names a timer that was not sent");
+        die("log_transaction_call_v3 names a timer that was not sent");
     const struct timer_op *op = &t->request.timers.list[place];
     const struct push_item *item = t->request.pushes;
     while (item < t->request.pushes + t->request.push_count &&
@@ -175,7 +175,7 @@ struct push_conflict *transaction_read_conflict(const struct transaction *t, str
         !json_int64(push, &place) || place < 0 || (size_t)place >= t->attempt.group_count ||
         !json_string(id, arena, &text, &err) || !uuid_read(text, &conflict->partition_id) ||
         !json_int64(next, &conflict->next))
-        die("log_transaction_call_v2 names a conflict that cannot be read");
+        die("log_transaction_call_v3 names a conflict that cannot be read");
     conflict->group = &t->attempt.groups[place];
     return conflict;
 }

@@ -11,7 +11,7 @@
 --             its segment would have begun at base_offset, which is not the expected one, or
 --             its partition has another id. The latter outranks duplicates.
 -- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
---             log_transaction_call_v2.
+--             log_transaction_call_v3.
 -- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
 -- Locks, in order: advisory (request id), those of queue_room_take_v1, those of log_push_multi_v1
 create or replace function queen.log_push_limited_v1(

@@ -1,7 +1,7 @@
 -- log_transaction_batches_v1: log_transaction_acks_v2 for the usual step, in which every ack is a
 -- whole batch under its own lease.
 --
--- Parameters: as p_ack_* of log_transaction_call_v2, without NULL or empty elements
+-- Parameters: fields of acks_part, without NULL or empty elements
 -- Returns:    the same; or NULL, and then nothing is changed or locked
 -- Algorithm:  no ack has passed a message of a batch that is still whole, so log_passed need not be
 --             read.

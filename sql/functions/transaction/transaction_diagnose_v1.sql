@@ -1,7 +1,7 @@
 -- transaction_diagnose_v1: after a rollback, a cause that would stop every delivery, with its cure.
 --
 -- Parameters: p_duplicate  the reason was a duplicate push; otherwise a refused ack
---             the others as p_leases and p_ack_* of log_transaction_call_v2
+--             the others are fields of acks_part
 -- Returns:    a text for the client; NULL = there is no such cause
 -- Tables, Locks: those of duplicate_step_note_v1, ack_group_warning_v1 and nack_loss_warning_v1
 create or replace function queen.transaction_diagnose_v1(

@@ -1,7 +1,7 @@
 -- transaction_duplicates_refuse_v1: rolls a transaction back because it has pushed duplicates.
 --
 -- Parameters: p_all  [push, index, off] of each; NULL = there are none, and nothing happens
--- Raises:     QT001, as of log_transaction_call_v2
+-- Raises:     QT001, as of log_transaction_call_v3
 create or replace function queen.transaction_duplicates_refuse_v1(p_all jsonb)
 returns void
 language plpgsql strict

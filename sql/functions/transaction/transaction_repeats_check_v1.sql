@@ -3,7 +3,7 @@
 --
 -- Parameters: p_repeats  rows of push_repeats_settle_v1 from before the acks, as a JSON array
 --             p_moves    the transaction has positions
---             the others as of log_transaction_call_v2
+--             the others are fields of timers_part and acks_part
 -- Returns:    as "all" of QT001; NULL = none
 -- Algorithm:  a delayed original was held by some groups. The transaction that repeats it must have
 --             acked for one of them, or set a position, and that group must hold it no longer. This
