@@ -178,6 +178,13 @@ void request_answer_later(struct request *r, const char *code, const char *text)
     request_answer(r, 429, NULL, (struct slice){header, (size_t)n}, &body);
 }
 
+void request_answer_unavailable(struct request *r, const char *code, const char *text)
+{
+    struct buf body = {0};
+    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
+    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
+}
+
 void request_answer_overloaded(struct request *r)
 {
     request_answer_later(r, "overloaded", "overloaded");

@@ -27,25 +27,18 @@ struct admin_call *admin_call_new(struct worker *w, struct request *r,
     return call;
 }
 
-static void admin_unavailable(struct request *r, const char *code, const char *text)
-{
-    struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
-    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-}
-
 void admin_answer_away(struct request *r)
 {
-    admin_unavailable(r, "timeout", "the database is not available");
+    request_answer_unavailable(r, "timeout", "the database is not available");
 }
 
 void admin_answer_unknown(struct request *r)
 {
     if (slice_is(request_head(r)->method, "GET"))
-        admin_unavailable(r, "timeout", "the database did not answer in time");
+        request_answer_unavailable(r, "timeout", "the database did not answer in time");
     else
-        admin_unavailable(r, "outcome_unknown",
-                          "the change may or may not have applied; send it again");
+        request_answer_unavailable(r, "outcome_unknown",
+                                   "the change may or may not have applied; send it again");
 }
 
 /* The option that a refusal names with its first word, for `"invalid"` (contract 2, section 1). */

@@ -124,23 +124,11 @@ static int kv_render_failed_header(struct admin_call *call, struct slice version
 /* The precondition that was lost, as kv_apply_v1 tells it. Returns the HTTP status. */
 static int kv_render_lost(struct admin_call *call, const PGresult *r, struct buf *body)
 {
-    struct json_value lost, index, reason, version, value;
-    const struct json_field fields[] = {
-        {"index", &index}, {"reason", &reason}, {"version", &version}, {"value", &value}};
-    struct err err;
-    if (!json_validate(pg_get_bytes(r, 0, CALL_RESULT), &lost, &err) ||
-        !json_pick(lost, fields, 4, &err))
-        die("kv_call_v1 tells a lost precondition that cannot be read: %s", err.text);
-    if (slice_is(reason.raw, "\"header\""))
-        return kv_render_failed_header(call, version.raw, body);
-    BUF_PUT_LITERAL(body, "{\"ok\":false,\"reason\":\"kv_precondition\",\"failedIndex\":");
-    buf_put_slice(body, index.raw);
-    BUF_PUT_LITERAL(body, ",\"kvReason\":");
-    buf_put_slice(body, reason.raw);
-    BUF_PUT_LITERAL(body, ",\"version\":");
-    buf_put_slice(body, version.raw);
-    BUF_PUT_LITERAL(body, ",\"value\":");
-    buf_put_slice(body, value.raw);
+    struct kv_lost lost = kv_lost_read(pg_get_bytes(r, 0, CALL_RESULT));
+    if (slice_is(lost.reason, "\"header\""))
+        return kv_render_failed_header(call, lost.version, body);
+    BUF_PUT_LITERAL(body, "{\"ok\":false,\"reason\":\"kv_precondition\"");
+    kv_lost_write(&lost, body);
     buf_putc(body, '}');
     return 200;
 }

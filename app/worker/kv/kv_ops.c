@@ -240,3 +240,27 @@ void kv_ops_bind(const struct kv_ops *ops, struct pg_params *params)
     }
     pg_array_end(params);
 }
+
+struct kv_lost kv_lost_read(struct slice detail)
+{
+    struct json_value whole, index, reason, version, value;
+    const struct json_field fields[] = {
+        {"index", &index}, {"reason", &reason}, {"version", &version}, {"value", &value}};
+    int64_t at;
+    if (!json_validate(detail, &whole, NULL) || !json_pick(whole, JSON_FIELDS(fields), NULL) ||
+        !json_int64(index, &at))
+        die("kv_apply_v1 tells a lost precondition that cannot be read");
+    return (struct kv_lost){at, reason.raw, version.raw, value.raw};
+}
+
+void kv_lost_write(const struct kv_lost *lost, struct buf *body)
+{
+    BUF_PUT_LITERAL(body, ",\"failedIndex\":");
+    buf_put_int(body, lost->index);
+    BUF_PUT_LITERAL(body, ",\"kvReason\":");
+    buf_put_slice(body, lost->reason);
+    BUF_PUT_LITERAL(body, ",\"version\":");
+    buf_put_slice(body, lost->version);
+    BUF_PUT_LITERAL(body, ",\"value\":");
+    buf_put_slice(body, lost->value);
+}

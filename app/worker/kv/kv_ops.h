@@ -36,4 +36,15 @@ struct kv_ops kv_ops_merge(const struct kv_ops *const *parts, size_t count, stru
 /* Appends two parameters, p_ops (PG_TEXT, to be cast to jsonb) and p_values (PG_TEXT_ARRAY). */
 void kv_ops_bind(const struct kv_ops *ops, struct pg_params *params);
 
+/* A precondition that has failed. The slices are JSON, and borrowed from the detail. */
+struct kv_lost {
+    int64_t index;
+    struct slice reason, version, value;
+};
+
+/* Reads the detail of kv_apply_v1's refusal. */
+struct kv_lost kv_lost_read(struct slice detail);
+/* Appends the members that describe it to an answer, each after a comma. */
+void kv_lost_write(const struct kv_lost *lost, struct buf *body);
+
 #endif

@@ -218,21 +218,15 @@ static void cycle_build(struct pg_job *job, struct pg_params *params)
     pg_param_bool(params, c->release);
 }
 
-static void cycle_unavailable(struct request *r, const char *code, const char *text)
-{
-    struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
-    request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-}
-
 static void cycle_give_up(struct cycle *c, const struct pg_outcome *outcome)
 {
     if (storage_failed(c->w, c->r, &c->pg, outcome))
         return;
     if (c->pg.unsettled) {
-        cycle_unavailable(c->r, "outcome_unknown", "the cycle may or may not have been committed");
+        request_answer_unavailable(c->r, "outcome_unknown",
+                                   "the cycle may or may not have been committed");
     } else if (outcome->status == PG_NOT_SENT) {
-        cycle_unavailable(c->r, "timeout", "the database is not available");
+        request_answer_unavailable(c->r, "timeout", "the database is not available");
     } else {
         logger_error("streams", "cycle failed: %s %s", outcome->sqlstate, outcome->text);
         request_answer_error(c->r, 500, "cycle failed: %s", outcome->sqlstate);
@@ -355,9 +349,9 @@ static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result
     if (gate->unspread)
         cycle_arrange_sinks(c);
     if (result == GATE_TIMEOUT)
-        cycle_unavailable(c->r, "timeout",
-                          key_guard_can_decide(c->w, c->r) ? GATE_TIMEOUT_TEXT
-                                                           : KEY_GUARD_TIMEOUT_TEXT);
+        request_answer_unavailable(c->r, "timeout",
+                                   key_guard_can_decide(c->w, c->r) ? GATE_TIMEOUT_TEXT
+                                                                    : KEY_GUARD_TIMEOUT_TEXT);
     else
         pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
 }
@@ -387,7 +381,7 @@ static void cycle_links_read(struct push_links *links, enum push_links_result re
     else if (outcome->status == PG_REFUSED)
         cycle_give_up(c, outcome);
     else
-        cycle_unavailable(c->r, "timeout", "the database is not available");
+        request_answer_unavailable(c->r, "timeout", "the database is not available");
 }
 
 void streams_handle_cycle(const struct route_call *route)

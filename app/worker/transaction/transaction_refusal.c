@@ -8,43 +8,16 @@
 #include "worker/push/push_render.h"
 #include "worker/transaction/transaction_rollback.h"
 
-static void answer_unavailable(struct transaction *t, const char *code, const char *text)
-{
-    struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
-    request_answer(t->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
-}
-
 void transaction_answer_unknown(struct transaction *t)
 {
     t->pg.unsettled = true; /* for the audit records of a merged transaction's member */
-    answer_unavailable(t, "outcome_unknown", "the transaction may or may not have been committed");
+    request_answer_unavailable(t->r, "outcome_unknown",
+                               "the transaction may or may not have been committed");
 }
 
 void transaction_answer_timeout(struct transaction *t)
 {
-    answer_unavailable(t, "timeout", "the database is not available; nothing was done");
-}
-
-/* The lost precondition as kv_apply_v1 tells it: {index,op,ns,key,reason,version,value}. */
-static void write_precondition(const struct transaction *t, struct slice detail, struct buf *body)
-{
-    struct json_value lost, index, reason, version, value;
-    const struct json_field fields[] = {
-        {"index", &index}, {"reason", &reason}, {"version", &version}, {"value", &value}};
-    struct err err;
-    int64_t at;
-    if (!json_validate(detail, &lost, &err) || !json_pick(lost, fields, 4, &err) ||
-        !json_int64(index, &at))
-        die("kv_apply_v1 tells a lost precondition that cannot be read");
-    BUF_PUT_LITERAL(body, ",\"ok\":false,\"failedIndex\":");
-    buf_put_int(body, (int64_t)t->request.entry_count + at);
-    BUF_PUT_LITERAL(body, ",\"kvReason\":");
-    buf_put_slice(body, reason.raw);
-    BUF_PUT_LITERAL(body, ",\"version\":");
-    buf_put_slice(body, version.raw);
-    BUF_PUT_LITERAL(body, ",\"value\":");
-    buf_put_slice(body, value.raw);
+    request_answer_unavailable(t->r, "timeout", "the database is not available; nothing was done");
 }
 
 void transaction_refuse(struct transaction *t)
@@ -64,8 +37,12 @@ void transaction_refuse(struct transaction *t)
     BUF_PUT_LITERAL(&body, ",\"error\":");
     json_write_string(&body, slice_of(error.text));
     BUF_PUT_LITERAL(&body, ",\"results\":[]");
-    if (refusal->precondition.n > 0)
-        write_precondition(t, refusal->precondition, &body);
+    if (refusal->precondition.n > 0) {
+        struct kv_lost lost = kv_lost_read(refusal->precondition);
+        lost.index += (int64_t)t->request.entry_count;
+        BUF_PUT_LITERAL(&body, ",\"ok\":false");
+        kv_lost_write(&lost, &body);
+    }
     if (refusal->conflict != NULL) {
         buf_printf(&body, ",\"code\":\"%s\",\"failedIndex\":%zu", refusal->reason,
                    transaction_entry_of(t, push_conflict_item(refusal->conflict)));
