@@ -15,7 +15,7 @@
  * shares commits with other calls, and uses the spool while PostgreSQL is away.
  *
  * All slices are borrowed, and must live as long as the request. Nothing is stored before
- * push_call_start(), so after a fault the caller may answer at once, or use push_call_drop(). */
+ * push_call_start(), so after a fault the caller may answer at once. */
 #ifndef WORKER_PUSH_CALL_H
 #define WORKER_PUSH_CALL_H
 
@@ -95,12 +95,6 @@ MUST_CHECK bool push_call_begin(struct push_call *push, struct worker *w, struct
 /* Appends a zeroed item, which moves at the next call. The caller keeps to PUSH_MAX_ITEMS.
  * A caller that knows their number may instead set `items` and `count` to an array of its own. */
 struct push_item *push_call_add(struct push_call *push);
-
-/* Removes the last item, so that the others can be stored without it. */
-static inline void push_call_drop(struct push_call *push)
-{
-    push->items[--push->count] = (struct push_item){0};
-}
 
 /* Stores the items, those of one partition in their order. Ends in done(), possibly from within. */
 void push_call_start(struct push_call *push);

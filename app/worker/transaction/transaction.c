@@ -426,8 +426,6 @@ static void on_merged_ran(struct pg_job *job, const struct pg_outcome *outcome)
     enum action action = rule_of(outcome).action;
     enum batch_end end = merged->attempt.limited ? limit_end(merged, outcome, action) : BATCH_DONE;
     if (end != BATCH_DONE) {
-        for (size_t i = 0; i < batch->count && end == BATCH_HELD; i++)
-            transaction_renew_id(transaction_of_member(batch->members[i]));
         batch_end(batch, end, NULL);
     } else if (action == ANSWER_COMMIT) {
         transaction_committed(merged, pg_get_bytes(r, 0, TXN_OUTCOME));

@@ -83,5 +83,5 @@ void transaction_release_keys(struct transaction *t)
     req->timers.pushed = 0;
     transaction_arrange(t);
     push_delays_collect(request_arena(t->r), req->pushes, req->push_count, &req->timers);
-    transaction_drop_duplicates(t);
+    transaction_renew_id(t);
 }

@@ -47,11 +47,8 @@ void transaction_member_init(struct transaction *t)
         *mark++ = table_hash(req->timers.list[i].queue, req->timers.list[i].key);
     for (size_t i = 0; i < req->push_count; i++)
         *mark++ = push_item_mark(&req->pushes[i]);
-    for (size_t i = 0; i < req->cursor_count; i++) {
-        const struct uuid *id = &req->cursors[i]->partition_id;
-        *mark++ = table_hash((struct slice){(const char *)id->bytes, sizeof id->bytes},
-                             req->cursors[i]->group);
-    }
+    for (size_t i = 0; i < req->cursor_count; i++)
+        *mark++ = req->cursors[i]->node.hash;
 }
 
 static void merged_add(struct txn_request *all, const struct txn_request *req, struct arena *arena)

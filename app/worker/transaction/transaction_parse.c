@@ -235,10 +235,9 @@ static bool parse_operation(struct txn_parse *p, size_t index, struct json_value
     const struct json_field fields[] = {{"type", &type}, {"items", &items}};
     struct err err;
     char where[64];
-    if (!json_field_peek(op, JSON_FIELDS(fields), &err))
-        return refuse(p, 400, "operations[%zu]: %s", index, err.text);
     struct slice name;
-    if (!json_string(type, p->arena, &name, &err))
+    if (!json_field_peek(op, JSON_FIELDS(fields), &err) ||
+        !json_string(type, p->arena, &name, &err))
         return refuse(p, 400, "operations[%zu]: %s", index, err.text);
     if (slice_is(name, "ack"))
         return parse_ack(p, op, index);

@@ -104,13 +104,9 @@ bool transaction_parse_positions(struct worker *w, struct request *r, struct jso
     if (list.type != JSON_ARRAY)
         return err_set(&refusal->text, "positions must be an array, found %s",
                        json_type_name(list.type));
-    size_t count = 0;
-    struct json_value element;
-    for (struct json_iter it = json_iterate(list); json_next(&it, &element);)
-        count++;
-    if (count > POSITIONS_MAX)
-        return err_set(&refusal->text, "positions has %zu elements, the limit is %d", count,
-                       POSITIONS_MAX);
+    size_t count;
+    if (!json_field_list(list, "positions", POSITIONS_MAX, &count, &refusal->text))
+        return false;
     refusal->status = 200; /* a malformed element is reported as a rollback */
     req->positions.seeks = arena_zarray(request_arena(r), count, sizeof *req->positions.seeks);
     struct buf json = {0};

@@ -14,7 +14,7 @@ enum { TXN_MAX_KV_OPS = 64 };
 
 /* The acks of one (partition, group): one cursor, so one decision. */
 struct txn_cursor {
-    struct table_node node; /* for the parser */
+    struct table_node node; /* its hash is of the partition id and the group */
     size_t first;           /* index of its first ack among the operations */
     struct uuid partition_id;
     struct slice group, lease; /* lease: what the acks themselves carry; empty = none */
