@@ -1,5 +1,6 @@
 /* The life of a push. Every change of a call's state is in this file, and push_resume() has the
- * order of the steps. A step that has nothing to do is passed at once.
+ * order of the steps. A step that has nothing to do is passed at once. A call is one request's
+ * push, and an item is one of its messages.
  *
  *                                                     .-> STORING_DELAYS -.
  *   NEW -> AT_GATE -> CHECKING_TASK -> CLAIMING_KEYS -+                   +-> STORING_REST -> done
@@ -20,8 +21,9 @@
  *   STORING_DELAYS  One statement stores the delayed items as timers (push_delay.h).
  *   STORING_WHOLE   With a condition or a queue with maxSize, the other items go first instead, and
  *                   are stored or refused together (push_whole.h).
- *   STORING_REST    Whichever of the two kinds is left is stored. Ordinary items share segments and
- *                   commits with other calls (push_fusion.h).
+ *   STORING_REST    Whichever of the two kinds is left is stored. After the delays, those are the
+ *                   ordinary items, which share segments and commits with other calls in the fusion
+ *                   (push_fusion.h).
  *
  * While PostgreSQL is away, items without a delay or condition go to the spool (push_spool.h).
  * A storing step gives each item a status, and the last item resumes the call (push_settle.h).
@@ -29,8 +31,10 @@
  *
  * Items are tried again in these cases, all within the request's deadline:
  *
- * - The fusion turns back the items for a queue with maxSize. They go to push_whole.h, once.
- * - A conflict turns out to be a repeat. The other items go there again, so each round has fewer.
+ * - In STORING_WHOLE, a small call for one partition with maxSize tries the fusion first. If that
+ *   cannot store the items, it turns them back, and they go to push_whole.h. This happens once.
+ * - Items that miss their expectedOffset turn out to be stored there already. They become
+ *   duplicates, and the others go to push_whole.h again, so each round has fewer.
  * - The item that holds a key for others is itself a duplicate. Those others claim again, in at
  *   most MOST_CLAIMS rounds. */
 #include "worker/push/push_call.h"

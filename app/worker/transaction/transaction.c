@@ -1,8 +1,9 @@
 /* The life of a transaction. Every change of its state is in this file, and resume() has the order
- * of the steps. A step that has nothing to do is passed at once.
+ * of the steps. A step that has nothing to do is passed at once, and a step that fails answers the
+ * request.
  *
- * All its operations are one statement, which commits or rolls back as a whole. An attempt is one
- * run of that statement.
+ * All its operations are one statement, which commits or rolls back as a whole. An attempt is that
+ * statement as the worker has prepared it. It may be sent several times, and each is a try.
  *
  *                                                            no room, or split
  *                                                            .---------------.
@@ -24,6 +25,7 @@
  *                  refuses it if the queue has no room (push_limit.h). It stays QUEUED while a
  *                  merged transaction runs for it.
  *   RUNNING        An attempt is under way. The table `rules` says what its outcome leads to.
+ *                  Before a duplicate or a refused ack is answered, SQL may look for its cause.
  *   AMENDING       An attempt has rolled back, and the worker reads what the next one needs.
  *
  * Merging
@@ -46,18 +48,18 @@
  *                 leaves out at least one more item. A pushed duplicate is refused in the end.
  *   keyed job     The job that made a push a duplicate has started, so the push is stored. This
  *                 happens once, because the next attempt checks no keys.
- *   no room       A queue with maxSize is full or locked. The limiter decides when it runs again,
- *                 and refuses it shortly before the deadline at the latest.
+ *   no room       A queue with maxSize is full, or the attempt has met a lock. The limiter decides
+ *                 when it runs again, and refuses it shortly before the deadline at the latest.
  *   split         Its merged transaction has failed. After two of those at most, it runs alone.
  *
  * An unknown outcome
  *
- * If an answer is lost, pg/call.h sends the same attempt again, as it does after a deadlock. SQL
- * records each commit under the attempt's id, and answers a repeat from that record. It records the
- * rollback of such a repeat too, so that the lost try cannot commit later. The next attempt
- * therefore needs a new id, except after the first two causes, which are not recorded. If the
- * outcome is still unknown at the deadline, the client gets 503 outcome_unknown, and so do all
- * members of a merged transaction. */
+ * If an answer is lost, pg/call.h tries the same attempt again, as it does after a deadlock. SQL
+ * records each commit under the attempt's id, and answers a retry from that record. It records the
+ * rollback of a retry too, so that the lost try cannot commit later. The next attempt therefore
+ * needs a new id. A rollback for dead letters or hashes is not recorded, so the next attempt keeps
+ * the id, and only one of the two can commit. If the outcome is still unknown at the deadline, the
+ * client gets 503 outcome_unknown, and so do all members of a merged transaction. */
 #include "worker/transaction/transaction.h"
 
 #include "fcgi/request_input.h"
@@ -110,7 +112,8 @@ static const struct rule {
     {SQLSTATE_CONFLICT, CHECK_CONFLICT, NULL},
 };
 
-/* SQL returns the code of a rollback in a column. The only one without a row is check_violation. */
+/* SQL returns the code of a rollback in a column, and raises any other. The only rollback without a
+ * row is PostgreSQL's own check_violation, which means that a key/value precondition has failed. */
 static struct rule rule_of(const struct pg_outcome *outcome)
 {
     const PGresult *r = outcome->result;
@@ -273,8 +276,8 @@ static void enqueue(struct transaction *t)
         batcher_add(&batcher, t->w, &t->limit.member);
 }
 
-/* Its queue is full or blocked. A second run is in no batch, and this worker may not have known of
- * the limit. */
+/* Its queue is full or blocked. Its batch puts it back in the limiter, unless it has left the batch
+ * after an earlier attempt, or this worker did not know of the limit. */
 static void enqueue_again(struct transaction *t, enum batch_end end)
 {
     bool limited = t->attempt.limited;
@@ -335,8 +338,9 @@ static void restore_hashes(struct transaction *t, struct slice gaps)
     ack_restore_start(t->w, t->r, &t->pg, gaps, on_restored);
 }
 
-/* A pushed duplicate refuses the transaction. But while a partition is barred, the transaction
- * cannot commit, and another run tells whether it is a repeat or has lost. */
+/* A pushed duplicate refuses the transaction. But if it bars the conditional pushes to other
+ * partitions (push/README.md), another attempt must first tell whether those are repeats too or
+ * have a conflict. That attempt cannot commit. */
 static void drop_duplicates(struct transaction *t)
 {
     if (push_conditions_bar(request_arena(t->r), t->request.pushes, t->request.push_count) ||

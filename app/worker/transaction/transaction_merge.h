@@ -1,5 +1,6 @@
 /* Group commit: several transactions are merged into one, which takes the same statement and the
- * same locks as any other. Its outcome is recorded and retried under an id of its own. */
+ * same locks as any other. Its outcome is recorded and retried under an id of its own, and leaves
+ * the ids of its members unused. */
 #ifndef WORKER_TRANSACTION_MERGE_H
 #define WORKER_TRANSACTION_MERGE_H
 

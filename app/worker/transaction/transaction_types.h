@@ -70,8 +70,8 @@ struct txn_request {
     } positions;
 };
 
-/* What one run of the statement sends beside the request. After a rollback, it is amended to become
- * the next attempt. */
+/* What the statement sends beside the request. After a rollback, it is amended to become the next
+ * attempt. */
 struct txn_attempt {
     struct uuid id;            /* SQL records the outcome under it; the answer's transactionId */
     struct push_group *groups; /* of the pushes that are no duplicates */
