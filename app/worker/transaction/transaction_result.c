@@ -256,6 +256,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
 {
     const struct txn_request *req = &t->request;
     struct buf body = {0};
+    t->result.committed = true;
     note_acks(t, &c->acks);
     warn_of_redelivery(t);
     note_positions(t);
@@ -290,7 +291,6 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     const struct json_field fields[] = {
         {"kv", &kv}, {"timers", &timers}, {"pushes", &pushes}, {"acks", &acks}};
     struct err err;
-    t->result.committed = true;
     if (!json_validate(outcome, &whole, &err) || !json_pick(whole, fields, 4, &err))
         die("log_transaction_call_v3 answered something else than its JSON: %s", err.text);
     note_pushes(t, pushes);

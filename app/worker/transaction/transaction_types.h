@@ -94,7 +94,7 @@ struct txn_refusal {
 
 /* How it has ended. The results of single operations are in their elements of the request. */
 struct txn_result {
-    bool committed;
+    bool committed; /* otherwise its answer gives up the claims of its unique keys */
     struct txn_refusal refusal;
 };
 

@@ -6,8 +6,9 @@ import { hold } from '../../lib/hold.mjs';
 import { signal, startInstance } from '../../lib/instance.mjs';
 import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { lockNamespaceSql, storedKeys } from '../../lib/internals/kv.mjs';
+import { jobQueue } from '../../lib/jobs.mjs';
 import { startPgRelay } from '../../lib/pg_relay.mjs';
-import { Queen, unique, useQueen } from '../../lib/queen.mjs';
+import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { sendTogether } from '../../lib/together.mjs';
 
@@ -155,5 +156,21 @@ describe('group commit', () => {
     assert.ok(lost.length > 0);
     for (const answer of lost) assert.match(JSON.stringify(answer), /unknown/);
     assert.equal((await storedKeys(database.instance, ns)).filter(({ value }) => value === '1').length, COUNT);
+  });
+
+  it('transactions that share a commit do not give up their unique keys', async () => {
+    const queue = await jobQueue(queen, []);
+    const keyed = (kv) => ({ operations: [{ type: 'push', queue, uniqueKey: unique(), payload: 1 }], kv: [kv] });
+    relay.cut('push_keys_abandon', 'before');
+    // Each claims its key first, so they may reach the batcher apart.
+    await until(async () => {
+      const ns = unique();
+      for (const answer of await together('transaction', range().map((i) => keyed(put(ns, `k${i}`, i))))) assert.equal(answer.success, true, answer.error);
+      return (await commits(ns)) < COUNT;
+    }, 'transactions share a commit');
+    await quiet(instance, database.instance);
+    assert.equal(relay.hits, 0);
+    await queen.post('/api/v1/transaction', keyed(put(unique(), 'absent', 1, { expect: 7, required: true })));
+    await until(() => relay.hits === 1, 'a transaction that is rolled back gives up its key');
   });
 });
