@@ -1496,9 +1496,7 @@ create type queen.ack_signal as (
 );
 
 -- This type and the next five are the parts of a transaction (log_transaction_call_v3). An unused part has empty arrays.
--- Hosts build them with row(...), which must list exactly the type's fields, so never alter one after its release.
--- To pass a new value, add a last parameter with a default. To move it into its part, create a type with a new name
--- and the function's next version, and keep the previous version as an adapter while its hosts may run.
+-- Hosts build them with row(...), so never alter one after its release. migrations/README.md says how to add a value.
 --
 -- The operations on keys, as of kv_apply_v1.
 create type queen.kv_part as (

@@ -11,7 +11,7 @@
 --             p_letters    the messages that the acks turn into dead letters, after QT003
 --             p_positions  cursors to set after the acks, as of positions_rows_v1; NULL = none
 --             p_limits     what the pushes add to queues with maxSize
---             schema.sql describes the fields of each part, and how to add one.
+--             schema.sql describes the fields of each part.
 -- Returns:    one row, with the outcome or else a refusal. The outcome's lists are in input order:
 --             {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex),postpones}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],
