@@ -10,7 +10,6 @@ CASES=(settings restart balanced frozen_nginx work own_nginx backup move upgrade
     from_release from_release_failing back_to_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
 NEED_MIGRATION="update queen.schema_functions set checksum = 'other' where name = 'push.sql'"
-SITE=/etc/nginx/sites-available/default
 
 # block PAGE HEADING [NUMBER]: prints a fenced block of the section. PAGE is in /docs, unless it is an absolute path.
 block() {
@@ -96,10 +95,12 @@ runs_installed_programs() {
     done
 }
 
+# use_own_nginx [PAGE]: follows today's page, or that of a release.
 use_own_nginx() {
-    block nginx.md 'Add a location' >/etc/nginx/conf.d/shop.conf
-    manual nginx.md 'Add a location' 2
-    bash -exc "$(block nginx.md 'Start Queen' | sed 's/^queen up$/systemctl restart queen.target/')"
+    local page=${1:-nginx.md}
+    block "$page" 'Add a location' >/etc/nginx/conf.d/shop.conf
+    manual "$page" 'Add a location' 2
+    bash -exc "$(block "$page" 'Start Queen' | sed 's/^queen up$/systemctl restart queen.target/')"
     api=http://127.0.0.1:8090/mq/api/v1
     await healthy
 }
@@ -468,12 +469,9 @@ case_from_release_restricted() {
 
 case_from_release_spawn_fcgi() {
     install_release
-    block /release/docs/operations.md 'Your own nginx' >/etc/nginx/snippets/queen.conf
-    sed -i 's|^\tserver_name _;|& include snippets/queen.conf;|' $SITE
-    # nginx reloads in the background, so the last line may come too early.
-    bash -exc "$(block /release/docs/operations.md 'Your own nginx' 2 | grep -v ^curl)"
-    api=http://127.0.0.1/mq/api/v1
-    manual /release/docs/scaling.md 'With spawn-fcgi' 1
+    use_own_nginx /release/docs/nginx.md
+    systemctl disable --now queen.target
+    manual /release/docs/nginx.md 'Start Queen'
     await healthy
     push old
     says 'reloaded|Queen is up' dpkg -i /first.deb
@@ -493,7 +491,6 @@ reset() {
     systemctl stop 'queen*'
     queen down
     rm -f /etc/nginx/conf.d/* /var/lib/queen/environment
-    sed -i 's| include snippets/queen.conf;||' $SITE
     systemctl enable --now queen.target
     await healthy
 }
