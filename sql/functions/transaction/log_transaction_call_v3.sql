@@ -45,6 +45,7 @@
 --             4     advisory, on the queues with maxSize
 --             5, 6  queues and log_groups, then log_partitions ascending by id
 --             7, 8  log_consumers, ascending by (partition_id, consumer_group), then log_jobs
+--             11    those of retry_timer_change_v1, whose cursor can be out of order
 --             12    those of job_keys_hold_v1, which are out of order and so have a timeout
 create or replace function queen.log_transaction_call_v3(
     p_request_id uuid,
