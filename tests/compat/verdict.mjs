@@ -44,13 +44,16 @@ function covers(exception, failure) {
 
 /**
  * A test that runs other files again fails with their report, and stands for the failures in it.
+ * If it runs them with --eval, Node 20 names their files only in the stacks.
  * @param {Failure} failure
  * @returns {Failure[]}
  */
 function causesOf(failure) {
-    const nested = failure.error.split(/^test at /m).slice(1).map((text) => {
-        const [, file = '', test = '', error = text] = /^(.*):\d+:\d+\n✖ (.*) \([\d.]+ms\)\n([^]*)/.exec(text) ?? [];
-        return { file: shortName(file), test, error };
+    const report = failure.error.split('failing tests:\n')[1] ?? '';
+    const entries = /^test at /m.test(failure.error) ? failure.error.split(/^test at /m) : report.split(/^(?=✖ )/m);
+    const nested = entries.slice(1).map((text) => {
+        const [, place = text, test = '', error = text] = /^(?:(.*)\n)?✖ (.*) \([\d.]+ms\)\n([^]*)/.exec(text) ?? [];
+        return { file: shortName(/[^\s(]+\.test\.mjs/.exec(place)?.[0] ?? ''), test, error };
     });
     return nested.length > 0 ? nested : [failure];
 }

@@ -36,6 +36,14 @@ describe('an exception for a released test', () => {
         assert.deepEqual(problems(report(2), rerun), []);
         assert.match(problems(report(3), rerun)[0], /^"pops" failed/);
     });
+
+    it("covers it also where only the stack names the file, and no other file's", () => {
+        const entry = (file) => `✖ pops (1.5ms)\n  ${errorOf({ a: 2 }).split(/\n\s+at /)[0]}\n      at TestContext.<anonymous> (file://${file}:1:1)\n\n`;
+        const report = (...files) => ({ test: 'all', error: `Error: failing tests:\n\n${files.map(entry).join('')}` });
+        const rerun = { ...LISTED, sometimes: true };
+        assert.deepEqual(problems(report(FILE), rerun), []);
+        assert.equal(problems(report(FILE, '/tree/tests/e2e/other.test.mjs'), rerun).length, 1);
+    });
 });
 
 describe('an exception is too wide', () => {
