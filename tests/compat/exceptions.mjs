@@ -389,7 +389,7 @@ const HIDDEN_PARTITIONS = [
         corrects: 'The removal of a group counted the copy as skipped and its original as delivered again, although the message just stays pending.',
     },
     {
-        file: 'jobs/retry_later', test: 'lets no client write to a retry partition', error: '201 [{"index":0,[…]"status":"queued"}] 201 !== 400', line: 150,
+        file: 'jobs/retry_later', test: 'lets no client write to a retry partition', error: '201 [{"index":0,[…]"status":"queued","offset":0}] 201 !== 400', line: 150,
         corrects: 'Partition names that begin with __RETRY_, which 0.3.0 had served, were refused.',
     },
     {
