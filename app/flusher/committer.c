@@ -25,9 +25,9 @@ PG_STATEMENT(ack_lease, "ack_lease",
 
 PG_STATEMENT(ack_completed, "ack_completed",
              "select ordinal, released, queue, drained_at"
-             " from queen.log_ack_completed_v1($1, $2, $3, $4, $5, $6, $7, $8)",
+             " from queen.log_ack_completed_v1($1, $2, $3, $4, $5, $6)",
              PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY,
-             PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY);
+             PG_INT8_ARRAY);
 
 static struct fold_batch *committer_first(struct committer *c)
 {
@@ -91,6 +91,8 @@ static void committer_build(struct pg_job *job, struct pg_params *params)
     if (b->kind == FOLD_BY_HASH) {
         PG_ARRAY(params, PG_BYTEA, end - from, rows[i]->hashes);
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->scope);
+        PG_ARRAY_IF(params, PG_INT8, end - from, rows[i]->message_count > 0, rows[i]->batch_end);
+        return;
     }
     PG_ARRAY(params, PG_INT8, end - from, rows[i]->batch_end);
     PG_ARRAY(params, PG_INT4, end - from, rows[i]->message_count);

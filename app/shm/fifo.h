@@ -14,9 +14,8 @@
 #include <stdint.h>
 
 /* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
- * The scope and the hashes of an ack by hash follow the group. If it names offsets, batch_end is
- * the highest, message_count spans them all, and acked_before is the sum of their distances from
- * the highest. Otherwise those three are 0.
+ * The scope and the hashes of an ack by hash follow the group. If it names offsets, they are
+ * consecutive: batch_end is the last and message_count their number. Otherwise both are 0.
  * An ack of jobs has the id of any job of their partition, and a struct job_mark for each hash.
  * If a pop is to get the next lease, the name of its queue follows instead. */
 struct ack_record {

@@ -14,18 +14,19 @@ returns table (ordinal int, released boolean, queue text) language sql as $$
          queen.log_ack_completed_v1(u.pids, u.groups, u.workers, u.hashes, u.scopes) as f
     order by 1 $$;
 
--- One ack with its offsets: whether it advances.
-create function pg_temp.fuse_at(p_queue text, p_ids text[], p_offsets bigint[]) returns boolean language sql as $$
+-- One ack with consecutive offsets up to p_end: whether it advances.
+create function pg_temp.fuse_at(p_queue text, p_ids text[], p_end bigint) returns boolean language sql as $$
     select count(*) = 1
-    from (select max(o) as top, (max(o) - min(o) + 1)::int as span, (max(o) * count(*) - sum(o))::int as distances from unnest(p_offsets) as o) as u,
-         queen.log_ack_completed_v1(array[pg_temp.pid(p_queue)], '{g}', '{w}', array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)],
-                                    '{""}', array[u.top], array[u.span], array[u.distances]) $$;
+    from queen.log_ack_completed_v1(array[pg_temp.pid(p_queue)], '{g}', '{w}', array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)],
+                                    '{""}', array[p_end]) $$;
 
 select pg_temp.push('placed', 'p', '{a,b,c,d,e,f}'), pg_temp.pop('placed', 'w', 6) \g /dev/null
-select ok(not pg_temp.fuse_at('placed', '{a}', '{1}'), 'another offset than that of its id');
-select ok(pg_temp.fuse_at('placed', '{a}', '{0}'), 'the offset of its id');
-select ok(not pg_temp.fuse_at('placed', '{b,c,e}', '{1,3,4}'), 'another offset between the lowest and the highest');
-select ok(pg_temp.fuse_at('placed', '{e,b,c}', '{4,1,2}'), 'the offsets of its ids');
+select ok(not pg_temp.fuse_at('placed', '{a}', 1), 'another offset than that of its id');
+select ok(pg_temp.fuse_at('placed', '{a}', 0), 'the offset of its id');
+select ok(not pg_temp.fuse_at('placed', '{b,c,e}', 4), 'other offsets before the last');
+select ok(not pg_temp.fuse_at('placed', '{c,b,d}', 3), 'the offsets of its ids, exchanged');
+select ok(not pg_temp.fuse_at('placed', '{b,c,d}', 4), 'the offsets of the next messages');
+select ok(pg_temp.fuse_at('placed', '{b,c,d}', 3), 'the offsets of its ids');
 
 select pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.push('q', 'p', '{d,e,f,g}'), pg_temp.pop('q', 'w', 6) \g /dev/null
 select is_empty($$select pg_temp.fuse('q', '{a}', 'other')$$, 'another lease');

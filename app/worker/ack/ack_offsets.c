@@ -3,8 +3,6 @@
 
 #include <endian.h>
 
-enum { SUMMARY_MAX_SPAN = 100000 }; /* more than any batch; keeps the sum within 31 bits */
-
 struct txn_hash ack_item_key(const struct ack_item *item)
 {
     struct txn_hash key = item->hash;
@@ -46,7 +44,7 @@ bool ack_offsets_confirm(struct ack_item *const *items, size_t count,
     return true;
 }
 
-bool ack_offsets_summarise(struct ack_item *const *items, size_t count, struct ack_record *record)
+bool ack_offsets_describe(struct ack_item *const *items, size_t count, struct ack_record *record)
 {
     record->batch_end = record->message_count = record->acked_before = 0;
     if (!ack_offsets_any(items, count))
@@ -54,16 +52,10 @@ bool ack_offsets_summarise(struct ack_item *const *items, size_t count, struct a
     for (size_t i = 0; i < count; i++) {
         if (!items[i]->names_offset)
             return false;
-        if (items[i]->named_offset > record->batch_end)
-            record->batch_end = items[i]->named_offset;
-    }
-    for (size_t i = 0; i < count; i++) {
-        int64_t distance = record->batch_end - items[i]->named_offset;
-        if (distance >= SUMMARY_MAX_SPAN)
+        if (i > 0 && items[i]->named_offset - 1 != items[i - 1]->named_offset)
             return false;
-        if (distance >= record->message_count)
-            record->message_count = (uint32_t)distance + 1;
-        record->acked_before += (uint32_t)distance;
     }
+    record->batch_end = items[count - 1]->named_offset;
+    record->message_count = (uint32_t)count;
     return true;
 }

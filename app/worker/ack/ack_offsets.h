@@ -22,8 +22,9 @@ MUST_CHECK bool ack_offsets_confirm(struct ack_item *const *items, size_t count,
                                     const struct registry_batch *batch,
                                     const struct registry_part *part);
 
-/* Describes the offsets in the record of an ack by hash. False if a record cannot describe them. */
-MUST_CHECK bool ack_offsets_summarise(struct ack_item *const *items, size_t count,
-                                      struct ack_record *record);
+/* Describes the offsets in the record of an ack by hash. False unless the items have none, or
+ * consecutive ones. */
+MUST_CHECK bool ack_offsets_describe(struct ack_item *const *items, size_t count,
+                                     struct ack_record *record);
 
 #endif

@@ -160,7 +160,7 @@ static bool ack_record_write(const struct ack_group *g, char message[ACK_RECORD_
                                 .scope_length = (uint16_t)scope.n,
                                 .hashes_length = (uint16_t)(hashes * TXN_HASH_SIZE),
                                 .queue_length = (uint16_t)queue.n};
-    if (g->by_hash && !ack_offsets_summarise(g->items, g->count, &record))
+    if (g->by_hash && !ack_offsets_describe(g->items, g->count, &record))
         return false;
     if (g->jobs)
         record.partition_id = job_id_make(&g->partition_id, 0);

@@ -5,9 +5,8 @@
 --             p_workers         lease id
 --             p_hashes          distinct hashes, 16 bytes each
 --             p_scopes          the caller's scope (scope_v1); '' = none
---             p_ends, p_spans, p_distances  of the offsets that the ack gives: the highest, how
---                               many offsets they span, and the sum of their distances from the
---                               highest. A span of 0 or NULL = it gives none.
+--             p_ends            the offset of the last hash, if the ack gives consecutive offsets;
+--                               NULL = it gives none
 -- Returns:    a row for each ack that advanced its cursor, with the effect that log_ack_by_hash_v1
 --             would have had. Any other ack has changed nothing, and the caller passes it to that
 --             function.
@@ -19,8 +18,7 @@
 --             skips a cursor that changed after it was read.
 --             An ack that passes other messages advances only if it cannot be a repeat: no hash of
 --             the batch is purged, and no completed message of the batch has one of its ids.
---             An ack with offsets advances only if its ids lead to the same three figures. An
---             offset that fits an open message is never below its id's lowest, so none differs.
+--             An ack with offsets advances only if each of its ids leads to the offset that it has.
 -- Tables:     log_consumers (update), log_passed_ranges (insert), log_partitions, queues, those of
 --             log_hashes_v1 (read)
 -- Locks, in order: log_consumers FOR NO KEY UPDATE ascending by (partition_id, consumer_group).
@@ -32,9 +30,7 @@ create or replace function queen.log_ack_completed_v1(
     p_workers text[],
     p_hashes bytea[],
     p_scopes text[],
-    p_ends bigint[] default null,
-    p_spans int[] default null,
-    p_distances int[] default null
+    p_ends bigint[] default null
 )
 returns table (ordinal int, released boolean, queue text, drained_at bigint)
 language plpgsql
@@ -108,7 +104,7 @@ begin
             (
                 -- 2a. One hash: search row by row, and stop at the first match.
                 select hit.start + hit.place / 16 as lowest, hit.start + hit.place / 16 as highest,
-                       0::bigint as distances
+                       true as consecutive
                 from (
                     select greatest(hash_row.base_offset, leased.low) as start,
                            position(
@@ -128,9 +124,9 @@ begin
             union all
             -- 2b. Several hashes: all must be among the next c_reach messages.
             select min(hit.start + hit.place / 16), max(hit.start + hit.place / 16),
-                   max(hit.place / 16) * count(*) - sum(hit.place / 16)
+                   min(hit.place - hit.first_byte) = max(hit.place - hit.first_byte)
             from (
-                select ahead.start,
+                select ahead.start, wanted.first_byte,
                        position(
                            substring(leased.hashes from wanted.first_byte for 16)
                            in ahead.hashes) as place
@@ -158,9 +154,8 @@ begin
             having every(hit.place % 16 = 1)
         ) as located
         where located.highest <= leased.batch_end
-          and (coalesce(p_spans[leased.ord], 0) = 0
-               or (located.highest, located.highest - located.lowest + 1, located.distances)
-                   = (p_ends[leased.ord], p_spans[leased.ord], p_distances[leased.ord]))
+          and (p_ends[leased.ord] is null
+               or (located.consecutive and located.highest = p_ends[leased.ord]))
           -- 2c. An ack that passes other messages must not be a possible repeat.
           and case
               when located.highest - leased.low + 1 = length(leased.hashes) / 16 then true

@@ -89,6 +89,17 @@ describe('an ack with an offset', { concurrency: 4 }, () => {
                 assert.equal(await committed(batch), ids.length - left.length - 1);
             });
         }
+
+        // The ack registry does not know an ack that passes a message, as it does not know another host's batch.
+        for (const wrong of [{ b: 2, c: 1 }, { c: 1, b: 2 }, { b: 1, d: 2, c: 3, e: 4 }]) {
+            it(`warns of exchanged offsets in an ack that passes a message: ${way}, ${JSON.stringify(wrong)}`, async () => {
+                const batch = await pop(await make('abcde'));
+                const { results, warning } = await send(Object.entries(wrong).map(([transactionId, offset]) => ({ ...item(batch[0]), transactionId, offset })));
+                assert.ok(results.every(({ success }) => success));
+                assert.match(warning, IGNORED);
+                assert.equal(await committed(batch), Object.keys(wrong).length);
+            });
+        }
     }
 
     for (const [how, extra, aged] of [['leased', {}], ['without the lease', NO_LEASE], ['old', {}, true]]) {
@@ -276,4 +287,5 @@ describe('the fast paths', { skip: areOff && 'they are turned off' }, () => {
 
     it('take a whole batch with offsets, in any order', () => takes('abc', [[2, 0, 1]], (moved) => moved('ack_fused') === 1 && moved('ack_hash') === 0));
     it('take its parts', () => takes('abc', [[0], [1, 2]], (moved) => moved('ack_in_order') === 2));
+    it('take consecutive offsets that the registry does not know', () => takes('abc', [[1, 2]], (moved) => moved('ack_registry_misses') === 1 && moved('flusher_rows') === 1));
 });
