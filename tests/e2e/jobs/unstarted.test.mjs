@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes, wide, workOff } from '../../lib/jobs.mjs';
+import { expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { freePort } from '../../lib/ports.mjs';
 import { ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs';
 import { startHandler, startWorker } from '../ctl/worker.mjs';
@@ -72,6 +73,17 @@ describe('the attempts of a message that is given back unstarted', { concurrency
             assert.equal((await take(queue)).deliveryAttempt, 1);
         });
     }
+
+    it('stay at one after an expired batch, and the routes find the old message by its id', async () => {
+        const queue = await KINDS['a job in a named partition'](), routes = jobRoutes(c.queen, queue);
+        await expireLeases(c.instance, { partitionId: (await take(queue)).partitionId });
+        await c.queen.ack(unstarted(await take(queue), { delaySeconds: HOUR }));
+        await makeOld(c.instance, queue);
+        const job = await show(queue);
+        assert.deepEqual([job.state, job.attempts], ['retrying', 1]);
+        assert.equal((await routes.run('x')).json.changed, true);
+        assert.equal((await take(queue)).deliveryAttempt, 2);
+    });
 
     it('stay at zero while queenctl work cannot reach its handler', async (t) => {
         const queue = await jobQueue(c.queen, ['x']);
