@@ -1,4 +1,5 @@
 // The model of flows: which jobs of each key are held, open and failed, and which must be released now.
+import { Unspecified } from '../ack.mjs';
 import { OPEN_STATES, stateOf } from './states.mjs';
 
 const inOrder = (a, b) => a.turnAt - b.turnAt || a.pushed - b.pushed;
@@ -65,6 +66,12 @@ export class FlowKeys {
     keepsId({ state, dueAt, isDelayed, isMoved }) {
         const isInWindow = this.queue.now - dueAt < this.queue.options.dedupWindowSeconds;
         return state === 'held' ? isDelayed || isInWindow : !isDelayed && !isMoved && isInWindow;
+    }
+
+    /* The replays of one job for two groups inherit the same turn, so either may go first. */
+    refuseTiedReplay({ cursor, message: { offset } }) {
+        const isTied = ({ flow, replay }) => flow.after && replay?.offset === offset && replay.cursor !== cursor && replay.cursor.log === cursor.log;
+        if (this.inState('held').some(isTied)) throw new Unspecified('two held replays with the same turn');
     }
 
     /* Makes the replay of a dead letter a held member, if its job is strict. row: what the release gives the group. */

@@ -150,17 +150,23 @@ export class JobQueueModel extends QueueModel {
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
     replay(letters) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
+        for (const letter of letters) this.keys.refuseTiedReplay(letter);
+        for (const cursor of this.cursors.filter(({ ordersReplays }) => ordersReplays)) {
+            cursor.rows.refuseMixedOrder(letters.filter((letter) => letter.cursor === cursor).length);
+        }
         for (const letter of [...letters].sort((a, b) => a.message.offset - b.message.offset)) {
             const { cursor: { rows }, message: { offset } } = letter;
             rows.renamed.add(offset);
             if (rows.all.get(offset)?.dueAt < Infinity || this.keys.holdsReplay(letter, { id: undefined })) continue;
             rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
+            letter.cursor.settle?.();
         }
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => !letters.includes(letter));
     }
 
     /* The dead job keeps its id. */
     runDead({ cursor, message: { offset } }) {
+        this.keys.refuseTiedReplay({ cursor, message: { offset } });
         if (!this.keys.holdsReplay({ cursor, message: { offset } })) cursor.rows.add(offset, { dueAt: this.now, copiedAt: this.now });
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => letter.cursor !== cursor || letter.message.offset !== offset);
     }

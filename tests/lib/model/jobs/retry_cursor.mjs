@@ -101,6 +101,11 @@ export class RetryCursor extends Cursor {
         return true;
     }
 
+    /* After a call has changed a row: the lease of a retry ends if its row is cancelled, or if retention has deleted it. */
+    settle() {
+        if (this.retry && ![...this.rows.all.values()].some(({ lease, leased }) => leased && lease === this.retry.lease)) this.release(this.next);
+    }
+
     /* Unlike a seek, the end of a lease forgets no expired one. */
     release(next) {
         const { expired } = this;

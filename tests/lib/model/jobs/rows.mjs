@@ -57,11 +57,19 @@ export class Rows {
 
     /* The ready rows that may be delivered next. An ordered cursor serves its replays by offset, unless retryMode is later. */
     get servable() {
-        const ready = this.inState('ready'), open = this.inState('ready', 'running', 'retrying');
-        const replays = open.filter(({ copiedAt }) => copiedAt !== null).sort((a, b) => a.offset - b.offset);
-        if (!this.cursor.ordersReplays || replays.length < 2) return ready;
-        if (replays.length < open.length) throw new Unspecified('several replays in order, beside retries that have stepped aside');
-        return ready.filter((row) => row === replays[0]);
+        const ready = this.inState('ready'), { replays } = this;
+        return this.cursor.ordersReplays && replays.length > 1 ? ready.filter((row) => row === replays[0]) : ready;
+    }
+
+    /* The open ones, by offset. */
+    get replays() {
+        return this.inState('ready', 'running', 'retrying').filter(({ copiedAt }) => copiedAt !== null).sort((a, b) => a.offset - b.offset);
+    }
+
+    /* For a step that would have several replays served in order. Beside retries, exact due times would decide which row is next. */
+    refuseMixedOrder(addedReplays = 0) {
+        const { length } = this.replays, hasRetries = this.inState('ready', 'running', 'retrying').length > length;
+        if (hasRetries && length + addedReplays > 1) throw new Unspecified('several replays in order, beside retries that have stepped aside');
     }
 
     /* Those that a pop files as dead letters instead of delivering them. */

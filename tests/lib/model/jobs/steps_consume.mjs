@@ -52,6 +52,7 @@ export async function pop(t, group = t.random.pick(GROUPS), partition = t.random
     // A filing frees a place in its flow, and the pop's next statement can already find the job that takes it.
     if (model.keys.inState('held').some(({ id }) => received.some(({ transactionId }) => transactionId === id))) await followReleases(t);
     const claimable = cursors.filter((cursor) => cursor.isClaimable);
+    if (claimable.length === 0) for (const m of received) t.note(`received ${m.partition} @${m.offset} ${m.transactionId} ${m.data} #${m.deliveryAttempt}`);
     t.expect(`${target} with ${claimable.map(({ name }) => name)} claimable`, received.length > 0, claimable.length > 0);
     if (cursors[0].flow.hold && cursors.some(({ hasWork }) => hasWork)) model.saw(`pop held: ${cursors[0].flow.hold}`);
     if (cursors.some(({ log }) => model.isDelayed(log, log.end - 1))) model.saw('pop: a job is delayed');

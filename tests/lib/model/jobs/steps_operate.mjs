@@ -23,7 +23,12 @@ export async function configure(t, options) {
 }
 
 export const changeLeaseScope = (t) => configure(t, { leaseScope: t.random.pick(['message', 'message', 'partition']) });
-export const changeRetryMode = (t) => configure(t, { retryMode: t.random.pick(['later', 'later', 'inOrder']) });
+
+export function changeRetryMode(t) {
+    const retryMode = t.random.pick(['later', 'later', 'inOrder']);
+    if (retryMode !== 'later') for (const { rows } of t.model.cursors.filter(({ log }) => log !== t.model.jobs)) rows.refuseMixedOrder();
+    return configure(t, { retryMode });
+}
 
 /* Low limits, because a round has few deliveries. */
 export function limit(t) {
@@ -42,6 +47,7 @@ export async function seek(t) {
 
 export async function clear(t) {
     const partition = t.random.pick([undefined, 'Default', 'named']);
+    await settleBeforeDeletion(t);
     t.model.clear(t.model.logs.filter(({ name }) => name === (partition ?? name)));
     t.expect(`clear ${partition ?? 'all'}`, (await t.request('DELETE', `/queues/${t.queue}/clear${query({ partition })}`)).status, 200);
 }
@@ -69,6 +75,11 @@ export async function endLease(t) {
 export async function settleLetters(t) {
     await t.call('POST', '/dlq/replay', { queue: t.queue, dryRun: true });
     t.model.settleLetters();
+}
+
+/* The rewound dead letter of a job that has ended counts again if its message is deleted before a keeper has come by. */
+export async function settleBeforeDeletion(t) {
+    if (t.model.deadLetters.letters.some(({ rewound }) => rewound)) await settleLetters(t);
 }
 
 /* A listing has no offsets, so a replay by id skips dead letters that look alike. */

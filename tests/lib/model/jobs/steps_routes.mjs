@@ -19,13 +19,16 @@ function cancelInModel({ model }, jobs) {
         if (row) cursor.rows.record(row, state === 'running' ? 'cancelled' : undefined);
         Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, endedAt: model.now, leased: false, stopped: state === 'running' });
         model.settleLetters({ cursor, offset });
-        if (row?.lease && cursor.retry?.lease === row.lease) cursor.release(cursor.next);
+        cursor.settle?.();
         model.saw(`cancel: ${!row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
     }
 }
 
 function runInModel({ model }, jobs) {
-    for (const { row } of jobs) row.dueAt = model.now;
+    for (const { cursor, row } of jobs) {
+        row.dueAt = model.now;
+        cursor.settle?.();
+    }
     if (jobs.length > 0) model.saw('run: a retry');
 }
 

@@ -92,6 +92,7 @@ class JobWalk {
     /* Under maxDeliveries no batch expires: the other model knows what follows. */
     async endRound(hours) {
         await followReleases(this.t);
+        await operate.settleBeforeDeletion(this.t);
         if (this.t.model.options.maxDeliveries === 0) return;
         for (const batch of consume.liveDeliveries(this.t).filter(({ isBatch }) => isBatch)) await consume.extend(this.t, batch, hours + 0.5);
     }
