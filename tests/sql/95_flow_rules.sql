@@ -66,6 +66,16 @@ select is(pg_temp.states('auto1'), null, 'autoAck completes a replay, although i
 select is(pg_temp.states('died1'), 'failed', 'a replay whose history ends in a failure has failed, also without a dead letter');
 
 \o /dev/null
+select pg_temp.replay('lapsed', '{}'), pg_temp.replay('nacked', '{}');
+select pg_temp.pop('lapsed', 'w'), pg_temp.pop('nacked', 'w');
+update queen.log_jobs set due_at = leased_at where partition_id = pg_temp.jobs('lapsed');
+select queen.job_ack_v1(pg_temp.jobs('nacked'), 'g', '', '{0}', array[pg_temp.hash('x')], '{failed}', '{broke}', '{0}');
+select pg_temp.pop('lapsed', 'w2', p_auto => true), pg_temp.pop('nacked', 'w2', p_auto => true), pg_temp.rounds();
+\o
+select is(pg_temp.states('lapsed1'), null, 'autoAck completes a replay after an expired lease');
+select is(pg_temp.states('nacked1'), null, 'and after a failed attempt');
+
+\o /dev/null
 select pg_temp.add('ordered', 'ordered', 1, 2, '{"after": "completed"}'), pg_temp.rounds();
 select pg_temp.pop('ordered', 'w', p_auto => true);
 select queen.log_retention_cut_v1(pg_temp.pid('ordered', 'Default'), 'infinity', null, 100), pg_temp.rounds();

@@ -9,6 +9,7 @@
 --             at 4 MiB of those. A row whose message is gone is deleted, and takes no claim.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1
+--             and job_auto_ack_add_v1
 -- Locks:      log_jobs FOR UPDATE SKIP LOCKED; the caller holds the cursor
 create or replace function queen.job_redeliver_v2(
     p_queue queen.queues,
@@ -141,6 +142,9 @@ begin
 
     -- 3. Delete the rows that autoAck has completed, or whose message is gone.
     if v_gone is not null then
+        perform queen.job_auto_ack_add_v1(p_queue, row(job.*), p_now)
+        from queen.log_jobs job
+        where job.ctid = any (v_gone) and (job.blob is not null and job.attempts > 0) is true;
         delete from queen.log_jobs job where job.ctid = any (v_gone);
     end if;
 

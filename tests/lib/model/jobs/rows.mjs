@@ -115,6 +115,7 @@ export class Rows {
         Object.assign(row, { progress: null, expiries: row.expiries + (row.leased && row.alone), attempts: row.attempts + 1, lease, leased: true, alone,
             dueAt: this.queue.now + lease.seconds });
         if (lease.autoAck) this.all.delete(row.offset);
+        if (lease.autoAck && row.attempts > 1 && row.offset < this.cursor.log.start) this.record(row, 'completed');
         this.cursor.flow.spend(1);
         return { offset: row.offset, id: row.id, body: row.body, attempt: row.attempts, error: row.error };
     }
