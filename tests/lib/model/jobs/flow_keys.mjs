@@ -83,6 +83,7 @@ export class FlowKeys {
         this.members.push({ id, body, flow, state: 'held', dueAt: queue.now, outcomes, replay: { cursor, offset, row, dead },
             ...flow.after ? { turnAt, pushed } : { turnAt: queue.now, pushed: queue.nextEvent() } });
         if (offset >= cursor.log.start) cursor.rows.dropped.set(offset, queue.now);
+        dead.outcomes = new Map(outcomes).set(cursor, 'cancelled'); // also if its message is gone
         dead.isReplaced = this.#lettersOf(dead).every((letter) => letter.cursor === cursor);
         queue.saw('flow job: replayed as held');
         return true;
