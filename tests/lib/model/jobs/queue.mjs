@@ -66,7 +66,8 @@ export class JobQueueModel extends QueueModel {
 
     /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. outcome: of the jobs of flows that it passes. */
     seek(cursors, targetOf, outcome = 'skipped') {
-        if (this.keys.held.some(({ replay }) => cursors.includes(replay?.cursor))) throw new Unspecified('a seek while a replay is held');
+        // In another group too: the failed job opens again only as long as a cooldown or a dead letter keeps its row.
+        if (this.keys.held.some(({ replay }) => cursors.some(({ log }) => log === replay?.cursor.log))) throw new Unspecified('a seek while a replay is held');
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
