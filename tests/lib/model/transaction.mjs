@@ -37,6 +37,9 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
 function checkFence(queue, named, acks, positions) {
     if (acks.length > 0 && positions.length === 0) return null;
     const holds = named.every((lease) => queue.heldBy(lease).length > 0) && !positions.some(({ cursor }) => isLost(queue, named, cursor));
+    if (holds && queue.cursors.some(({ batch, liveLease }) => named.includes(batch?.lease) && !liveLease)) {
+        throw new Unspecified('a lease that has ended in only some of its partitions');
+    }
     return holds ? null : `${positions.length > 0 ? 'positions' : 'no acks'} under a lost lease`;
 }
 
