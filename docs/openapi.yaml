@@ -367,7 +367,7 @@ tags:
       If several jobs share a transaction id, a look-up prefers one that waits for a delay of its own, then the newest running or retrying one, then the newest. `partition` and `offset` select another, and are the quickest look-up.
       Beyond the jobs whose ids are still indexed, it searches the newest 100,000 segments, and only those of `Default` unless `partition` is given.
       A job without history that is older than the dedup window and `completedRetentionSeconds` can be hidden by an earlier dead or cancelled job with its id.
-      `autoAck` and seeks leave no history, so a job that they complete is forgotten with its message.
+      `autoAck` and seeks leave no history, so a job that they complete is forgotten with its message. Only a replay that has had an attempt keeps its record after `autoAck`.
 
       The id of a job that is cancelled during a delay of its own is free again. That of any other job stays a duplicate for the dedup window, because other groups may still run it.
 
