@@ -478,10 +478,10 @@ create table queen.log_jobs (
     progress bytea,                       -- of its last attempt, stored like a payload
     primary key (group_id, partition_id, "offset")
 );
+create index log_jobs_by_hash on log_jobs (hash) where coalesce(ended_at, copied_at) is not null or attempts <> 1 or leased_at is null;
 create index log_jobs_copies on log_jobs (group_id, copied_at) where copied_at is not null;
 create index log_jobs_due on log_jobs (group_id, partition_id, due_at, "offset") include (leased_at, ended_at, copied_at) where due_at is not null;
 create index log_jobs_lease on log_jobs (worker_id) where leased_at is not null;
-create index log_jobs_returned on log_jobs (hash) where coalesce(ended_at, copied_at) is not null or attempts <> 1;
 
 -- What a job cursor remembers of a lease that autopilot sized.
 create type queen.job_lease as (

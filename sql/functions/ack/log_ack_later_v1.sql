@@ -123,13 +123,13 @@ begin
             (select string_agg(hash, '') from unnest(coalesce(p_names, p_hashes)) as hash));
     end if;
 
-    -- 3. Give each of the collected messages a row, under the batch's lease. If an earlier attempt
-    -- has ended, ended_at keeps the row in jobs_returned_v1 even if this one is taken back.
+    -- 3. Give each of the collected messages a row, under the batch's lease.
     insert into queen.log_jobs (
-        group_id, partition_id, "offset", due_at, leased_at, attempts, ended_at, failures, alone,
-        worker_id, hash, last_error)
-    select c_group_id, c_id, message.off, p_cursor.lease_expires_at, p_now, message.attempts,
-           case when message.attempts > 1 then p_now end,
+        group_id, partition_id, "offset", due_at, leased_at, attempts, failures, alone, worker_id,
+        hash, last_error)
+    select c_group_id, c_id, message.off, p_cursor.lease_expires_at, p_now,
+           p_cursor.attempt_count
+               + coalesce(cardinality(queen.lease_spans_v1(p_cursor.expiries, message.off)), 0),
            case
                when message.off = p_cursor.failed_offset then p_cursor.batch_retry_count
                else 0
@@ -153,20 +153,13 @@ begin
            case
                when message.off = (p_cursor.last_error)."offset" then (p_cursor.last_error).error
            end
-    from (
-        select aside.off, aside.hash,
-               p_cursor.attempt_count
-                   + coalesce(cardinality(queen.lease_spans_v1(p_cursor.expiries, aside.off)), 0)
-                   as attempts
-        from unnest(v_rows.offsets, v_rows.hashes) as aside (off, hash)
-    ) as message
+    from unnest(v_rows.offsets, v_rows.hashes) as message (off, hash)
     on conflict (group_id, partition_id, "offset")
     do update
-    set (due_at, leased_at, attempts, ended_at, failures, expiries, worker_id, hash, last_error,
-         created_at, copied_at, blob, reason)
-        = (excluded.due_at, excluded.leased_at, excluded.attempts, excluded.ended_at,
-           excluded.failures, 0, excluded.worker_id, excluded.hash, excluded.last_error, null, null,
-           null, null);
+    set (due_at, leased_at, attempts, failures, expiries, worker_id, hash, last_error, created_at,
+         copied_at, blob, reason)
+        = (excluded.due_at, excluded.leased_at, excluded.attempts, excluded.failures, 0,
+           excluded.worker_id, excluded.hash, excluded.last_error, null, null, null, null);
 
     -- 4. Move the cursor past them, and end its lease.
     update queen.log_consumers consumer

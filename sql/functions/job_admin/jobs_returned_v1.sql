@@ -10,7 +10,7 @@ as $$
     select j.*
     from queen.log_jobs j
     where j.hash = p_hash
-      and (coalesce(j.ended_at, j.copied_at) is not null or j.attempts <> 1)
+      and (coalesce(j.ended_at, j.copied_at) is not null or j.attempts <> 1 or j.leased_at is null)
       and (j.group_id = p_group_id) is true
     offset 0;
 $$;

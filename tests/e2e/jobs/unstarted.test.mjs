@@ -74,16 +74,23 @@ describe('the attempts of a message that is given back unstarted', { concurrency
         });
     }
 
-    it('stay at one after an expired batch, and the routes find the old message by its id', async () => {
-        const queue = await KINDS['a job in a named partition'](), routes = jobRoutes(c.queen, queue);
-        await expireLeases(c.instance, { partitionId: (await take(queue)).partitionId });
-        await c.queen.ack(unstarted(await take(queue), { delaySeconds: HOUR }));
-        await makeOld(c.instance, queue);
-        const job = await show(queue);
-        assert.deepEqual([job.state, job.attempts], ['retrying', 1]);
-        assert.equal((await routes.run('x')).json.changed, true);
-        assert.equal((await take(queue)).deliveryAttempt, 2);
-    });
+    for (const expired of ['batch', 'retry']) {
+        it(`stay at one after an expired ${expired}, and the routes find the old message by its id`, async () => {
+            const queue = await KINDS['a job in a named partition'](), routes = jobRoutes(c.queen, queue);
+            if (expired === 'retry') {
+                await c.queen.ack(unstarted(await take(queue), { delaySeconds: HOUR }));
+                await hastenJobs(c.queen, queue);
+            }
+            await expireLeases(c.instance, { partitionId: (await take(queue)).partitionId });
+            await hastenJobs(c.queen, queue, 'running');
+            await c.queen.ack(unstarted(await take(queue), { delaySeconds: HOUR }));
+            await makeOld(c.instance, queue);
+            const job = await show(queue);
+            assert.deepEqual([job.state, job.attempts, job.failedAt], ['retrying', 1, null]);
+            assert.equal((await routes.run('x')).json.changed, true);
+            assert.equal((await take(queue)).deliveryAttempt, 2);
+        });
+    }
 
     it('stay at zero while queenctl work cannot reach its handler', async (t) => {
         const queue = await jobQueue(c.queen, ['x']);
