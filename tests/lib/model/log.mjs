@@ -5,7 +5,7 @@ const MIN_ID_MEMORY = 900;
 export class Log {
     messages = []; // by offset, deleted ones included: {id, body, offset, pushedAt, segmentEnd}, and `original` on a replayed copy
     start = 0; // the first offset that is still stored
-    emptiedAt = 0; // the end when retention last deleted every message
+    emptiedAt = 0; // the end when every message was last deleted
 
     constructor(queue, name) {
         Object.assign(this, { queue, name });

@@ -84,7 +84,7 @@ export class QueueModel {
         for (const log of logs) {
             counts.cleared += log.end - log.start;
             counts.skipped += Math.max(0, ...this.cursorsOn(log).map(({ head }) => log.end - head));
-            log.start = log.end;
+            log.start = log.emptiedAt = log.end;
             for (const cursor of this.cursorsOn(log)) cursor.moveTo(log.end);
         }
         return counts;
