@@ -3,6 +3,7 @@ import { Rows } from './rows.mjs';
 
 export class JobCursor {
     next = 0; // the first offset that was not handed out
+    movedFrom = 0; // the furthest place from which it was moved
 
     constructor(queue, flow, log) {
         Object.assign(this, { queue, flow, log, group: flow.group, name: `${flow.group}/jobs` });
@@ -67,10 +68,11 @@ export class JobCursor {
     }
 
     moveTo(next) {
+        this.movedFrom = Math.max(this.movedFrom, this.next);
         this.next = next;
     }
 
     startAnew() {
-        this.next = this.log.start;
+        this.moveTo(this.log.start);
     }
 }

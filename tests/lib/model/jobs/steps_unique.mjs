@@ -32,10 +32,12 @@ export async function pushUnique(t) {
     const isYoung = keyed !== null && log.age(keyed.offset) <= model.ageLimit / 10;
     const waits = isYoung && model.cursorsOn(log).every(({ fresh }) => fresh.includes(keyed));
     const isReplayed = isYoung && model.cursorsOn(log).some(({ rows }) => rows.all.get(keyed.offset)?.attempts === 0);
+    const isRewound = waits && model.cursorsOn(log).some(({ movedFrom }) => keyed.offset < movedFrom);
     const merged = await send(t, message);
     if (merged === null) return;
-    // Either answer is right for a replay that waits. The model's hours do not move the time by which a key finds its job.
-    if (!isReplayed && (!waits || log.age(keyed.offset) === 0)) t.expect(`unique push ${message.id} ${way} is merged`, merged, waits);
+    // Either answer is right for a job that waits again, because the keeper may have freed its key.
+    // The model's hours do not move the time by which a key finds its job.
+    if (!isReplayed && !isRewound && (!waits || log.age(keyed.offset) === 0)) t.expect(`unique push ${message.id} ${way} is merged`, merged, waits);
     model.saw(`unique: ${merged ? 'merged' : 'stored'} ${way}`);
     if (merged) {
         model.ledger.accept(log, keyed.offset, message.id);
