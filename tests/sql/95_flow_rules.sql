@@ -75,6 +75,17 @@ select pg_temp.pop('lapsed', 'w2', p_auto => true), pg_temp.pop('nacked', 'w2', 
 select is(pg_temp.states('lapsed1'), null, 'autoAck completes a replay after an expired lease');
 select is(pg_temp.states('nacked1'), null, 'and after a failed attempt');
 
+-- A seek has moved the cursor before the job, and retention has then deleted the message.
+\o /dev/null
+select pg_temp.replay('behind', '{}'), pg_temp.pop('behind', 'w');
+update queen.log_consumers set committed = -1 where partition_id = pg_temp.jobs('behind');
+select queen.job_attempt_add_v1(q, j, outcome)
+from queen.queues q, queen.log_jobs j, unnest('{failed,completed}'::text[]) as outcome
+where q.name = 'behind' and j.partition_id = pg_temp.jobs('behind');
+select pg_temp.complete('behind'), pg_temp.rounds();
+\o
+select is(pg_temp.states('behind1'), null, 'the last attempt of a replay decides, also ahead of its cursor');
+
 \o /dev/null
 select pg_temp.add('ordered', 'ordered', 1, 2, '{"after": "completed"}'), pg_temp.rounds();
 select pg_temp.pop('ordered', 'w', p_auto => true);

@@ -4,10 +4,9 @@
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; p_first  the first stored offset
 -- Returns:    NULL if the group subscribed too late to get it, or had completed it before its
 --             message went
--- Algorithm:  a job whose message is gone has failed. The exception is a replay without a failure
---             in its history:
---             its row can only have gone with an ack, unless a clear or the age limit has reached
---             it.
+-- Algorithm:  a job whose message is gone has failed. The exception is a replay whose history does
+--             not end in a failure: its row can only have gone with an ack, unless a clear or the
+--             age limit has reached it.
 -- Tables:     flow_skips, queues, job_attempts (read), those of job_letters_at_v1, log_head_v1 and
 --             group_start_time_v1
 -- Locks:      none
@@ -46,11 +45,11 @@ begin
             from queen.log_queue_of_v1(p_job.partition_id) as q
             where c_replayed_at > greatest(
                       q.jobs_cleared_at, now() - queen.job_age_limit_v1(q), '-infinity')
-              and not exists (
-                  select
+              and (
+                  select a.ended_at > c_replayed_at and a.outcome <> 'completed'
                   from queen.job_entries_v1(p_group_id, p_job.partition_id, p_job."offset") as a
-                  where a.ended_at > c_replayed_at and a.outcome <> 'completed'
-              )
+                  limit 1
+              ) is not true
         );
     end if;
     select h.created_at < queen.group_start_time_v1(p_group_id)
