@@ -50,6 +50,7 @@ declare
                 c_now - interval '1 minute', c_now - interval '1 hour', c_now - interval '1 day']
     end;
     v_cancelled record;
+    v_row record;
     v_letter record;
     v_since timestamptz;
     v_until timestamptz := 'infinity';
@@ -204,7 +205,23 @@ begin
         end if;
     end if;
 
-    -- 7. Look for the latest dead letter.
+    -- 7. Look for a cancelled row, which may outlast its message or that one's hash. One that was
+    -- never delivered leaves the search to the worker.
+    select newest.partition_id, newest."offset"
+    into v_row
+    from (
+        select distinct on (job.partition_id) job.partition_id, job."offset", job.ended_at
+        from queen.jobs_returned_v1(p_group.id, p_hash) as job
+        where p_offset is null
+          and (c_only is null or array[job.partition_id] <@ c_only)
+          and (job.attempts > 0 or job.blob is not null)
+        order by job.partition_id, job."offset" desc
+    ) as newest
+    order by newest.ended_at desc
+    limit 1;
+
+    -- 8. Look for a dead letter, unless that row is of a later job. Offsets tell the newest job of
+    -- a partition, and among those the last to end wins.
     select letter.id, letter.failed_at, letter.partition_id, letter."offset"
     into v_letter
     from unnest(
@@ -219,12 +236,17 @@ begin
                 from queen.log_listed_v1(p_group.queue_id, p_group_id => 0) as listed
                 where listed.dead <> 0
             ))) as candidate (id)
-    cross join lateral queen.dlq_of_address_v1(candidate.id, p_txn) as address
     cross join lateral (
-        select * from queen.log_dlq stored where stored.id = address.id limit 1
+        select stored.id, stored.failed_at, stored.partition_id, stored."offset"
+        from queen.dlq_of_address_v1(candidate.id, p_txn) as address,
+             lateral (select * from queen.log_dlq dlq where dlq.id = address.id limit 1) as stored
+        where stored.consumer_group = p_group.consumer_group
+          and (stored."offset" = p_offset) is not false
+        order by stored."offset" desc, stored.failed_at desc
+        limit 1
     ) as letter
-    where letter.consumer_group = p_group.consumer_group
-      and (letter."offset" = p_offset) is not false
+    where (letter.partition_id = v_row.partition_id and letter."offset" < v_row."offset")
+          is not true
     order by letter.failed_at desc
     limit 1;
     if found then
@@ -241,19 +263,8 @@ begin
             into source, id, number;
         end if;
         return;
-    end if;
-
-    -- 8. Look for a cancelled row, which may outlast its message or that one's hash. One that was
-    -- never delivered leaves the search to the worker.
-    select 'log', job.partition_id, job."offset"
-    into source, id, number
-    from queen.jobs_returned_v1(p_group.id, p_hash) as job
-    where p_offset is null
-      and (c_only is null or array[job.partition_id] <@ c_only)
-      and (job.attempts > 0 or job.blob is not null)
-    order by job.ended_at desc
-    limit 1;
-    if found then
+    elsif v_row."offset" is not null then
+        select 'log', v_row.partition_id, v_row."offset" into source, id, number;
         return;
     end if;
 

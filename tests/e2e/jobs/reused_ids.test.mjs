@@ -82,5 +82,19 @@ describe('a reused id whose hashes are purged', { concurrency: 2 }, () => {
             const { offset, state } = (await jobs.get('x')).json;
             assert.deepEqual([offset, state, (await jobs.run('x')).status, (await jobs.get('x', { offset: 0 })).json.state], [1, 'completed', 409, earlier]);
         });
+
+        for (const later of ['dead', 'cancelled']) {
+            it(`leads to a ${later} job, and not to an earlier one that was ${earlier} after it`, async () => {
+                const queue = await jobQueue(c.queen, ['x'], { dedupWindowSeconds: 0 }), jobs = jobRoutes(c.queen, queue);
+                const end = (state, delivery, offset) => (state === 'dead' ? delivery.ack([['x', 'dlq']]) : jobs.cancel('x', { running: true, offset }));
+                const first = await c.queen.take(queue, ['x'], A);
+                await c.queen.push(queue, ['x']);
+                await end(later, await c.queen.take(queue, ['x'], A), 1);
+                await end(earlier, first, 0);
+                await purgeHashes(c.queen.instance, queue);
+                const { offset, state } = (await jobs.get('x')).json;
+                assert.deepEqual([offset, state, (await jobs.get('x', { offset: 0 })).json.state], [1, later, earlier]);
+            });
+        }
     }
 });
