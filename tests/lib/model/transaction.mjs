@@ -37,10 +37,17 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
 function checkFence(queue, named, acks, positions) {
     if (acks.length > 0 && positions.length === 0) return null;
     const holds = named.every((lease) => queue.heldBy(lease).length > 0) && !positions.some(({ cursor }) => isLost(queue, named, cursor));
-    if (holds && queue.cursors.some(({ batch, liveLease }) => named.includes(batch?.lease) && !liveLease)) {
+    const own = [...acks, ...positions].map(({ cursor }) => cursor);
+    if (holds && named.some((lease) => checkedFor(queue, lease, own).some(({ liveLease }) => !liveLease))) {
         throw new Unspecified('a lease that has ended in only some of its partitions');
     }
     return holds ? null : `${positions.length > 0 ? 'positions' : 'no acks'} under a lost lease`;
+}
+
+/* A lease is looked for in other partitions only if none of the transaction's own cursors has it. */
+function checkedFor(queue, lease, own) {
+    const hasLease = ({ batch }) => batch?.lease === lease;
+    return (own.some(hasLease) ? own : queue.cursors).filter(hasLease);
 }
 
 /* Whether a named lease may have held this cursor, and no longer does. */
