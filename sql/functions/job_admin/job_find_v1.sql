@@ -221,7 +221,7 @@ begin
     limit 1;
 
     -- 8. Look for a dead letter, unless that row is of a later job. Offsets tell the newest job of
-    -- a partition, and among those the last to end wins.
+    -- a partition. Among partitions, the last job to die wins.
     select letter.id, letter.failed_at, letter.partition_id, letter."offset"
     into v_letter
     from unnest(

@@ -3,9 +3,10 @@
 --
 -- Parameters: p_records  not used, but 0.7.0 passes it
 --             p_scanned  the worker has searched the segments without hashes in vain
--- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter or a
---             cancelled timer may be earlier.
--- Tables:     job_attempts, queues, log_dlq, cancelled_timers, those of job_find_v1 (read)
+-- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter, a
+--             cancelled replay or a cancelled timer may be earlier.
+-- Tables:     job_attempts, queues, log_jobs, log_dlq, cancelled_timers, those of job_find_v1
+--             (read)
 -- Locks:      none
 create or replace function queen.job_locate_v1(
     p_group queen.log_groups,
@@ -34,8 +35,16 @@ begin
     into source, id, number
     from queen.job_find_v1(p_group, p_txn, p_key, p_hash, p_partition, p_offset) as f
     where not (p_scanned and f.source = 'unhashed');
-    if p_partition not in ('', 'Default') or source in ('log', 'timer', 'unhashed') then
+    if p_partition not in ('', 'Default') or source in ('timer', 'unhashed') then
         return;
+    elsif source = 'log' then
+        select j.created_at
+        into v_after
+        from queen.job_row_v1(p_group.id, job_locate_v1.id, job_locate_v1.number) as j
+        where j.blob is not null and j.due_at = 'infinity';
+        if not found then
+            return;
+        end if;
     elsif source = 'letter' then
         v_after := (select d.created_at from queen.log_dlq d where d.id = job_locate_v1.id);
     elsif source = 'cancelled' then

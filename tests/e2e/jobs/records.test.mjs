@@ -195,4 +195,23 @@ describe('an old dead job', () => {
             await workOff(c.queen, queue, 1);
         }
     });
+
+    it('gives way to a later job, and not to an earlier one, after its replay was cancelled', async () => {
+        const cases = [];
+        for (const statuses of [['dlq', 'completed'], ['completed', 'dlq'], ['dlq', 'dlq', 'completed']]) {
+            const queue = await make([], { dedupWindowSeconds: 0 }), messages = [];
+            while (messages.length < statuses.length) messages.push(await c.queen.push(queue, ['x']).then(() => take(queue)));
+            cases.push({ queue, statuses, messages });
+        }
+        await pass(4);
+        for (const { statuses, messages } of cases) for (const [i, status] of statuses.entries()) await ack(messages[i], status);
+        await pass(0);
+        for (const { queue, statuses } of cases) {
+            const offset = statuses.lastIndexOf('dlq');
+            await jobs(queue).run('x', { offset });
+            assert.equal((await jobs(queue).cancel('x', { offset })).json.changed, true);
+            const job = await show(queue);
+            assert.deepEqual([job.offset, job.state], [statuses.length - 1, statuses.at(-1) === 'dlq' ? 'cancelled' : 'completed']);
+        }
+    });
 });
