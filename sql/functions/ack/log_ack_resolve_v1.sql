@@ -179,7 +179,7 @@ begin
     if v_by_id and 'completed' <> any (p_statuses) and not p_cursor.lease_conflated then
         v_unclear := queen.ack_unclear_v1(c_id, names, p_statuses, v_offsets, c_end, v_reach);
         if v_top is not null then
-            v_needed := greatest(v_needed, c_end);
+            v_needed := greatest(v_needed, case when v_top > c_end then v_reach else c_end end);
         end if;
         foreach v_item in array coalesce(v_unclear, '{}') loop
             p_statuses[v_item] := 'retry';

@@ -247,6 +247,17 @@ describe('a nack without an offset, of an id that is open several times', { conc
         await makeOld(c.instance, queue);
         assert.match((await plainAck([item((await pop(queue))[0], 'dlq', NO_OFFSET)])).warning, UNCLEAR);
     });
+
+    for (const [way, send] of Object.entries(WAYS)) {
+        it(`buries no old message that was never delivered: ${way}`, async () => {
+            const queue = await make(`xa${'b'.repeat(70)}a`); // further apart than one restore of hashes reaches
+            await makeOld(c.instance, queue);
+            const [first] = await pop(queue, { batch: 1 });
+            await plainAck([item(first)]);
+            assert.match((await send([item({ transactionId: 'a', partitionId: first.partitionId }, 'dlq')])).warning, UNCLEAR);
+            assert.deepEqual([await dead(queue), offsets(await pop(queue, { batch: 1 }))], [[], [1]]);
+        });
+    }
 });
 
 describe('the routes of one message', () => {
