@@ -47,11 +47,14 @@ const age = (interval, except) => `
             end loop;
         end;`;
 
-/* No request may be under way. The first advisory lock is the hash purge's, which does nothing while a keeper holds it.
- * The second is that of log_sweep_turn_v1, which every update of log_work needs. The third keeps a release of held jobs from seeing two times.
- * The purge of a deleted partition takes its rows in another order, so it must wait too. */
+/* No request may be under way, and the keeper's tasks must wait:
+ * - the roll-up of the metrics and the purge of a deleted partition take their rows in another order;
+ * - the hash purge, called here, does nothing while a keeper holds its lock;
+ * - every update of log_work needs the lock of log_sweep_turn_v1;
+ * - a release of held jobs must not see two times. */
 const alone = (instance, statements) => instance.psql(`do $$
         begin
+            perform pg_advisory_xact_lock(hashtextextended('queen.queue_metrics', 42));
             perform from queen.log_deleted_partitions for update;
             perform pg_advisory_xact_lock(hashtextextended('queen.log_txns_purge', 42));
             perform pg_advisory_xact_lock(hashtextextended('queen.log_sweep', 42));
