@@ -85,12 +85,10 @@ function addPassed(cursor, { lease, expiresAt }, from, end, marks) {
 }
 
 /* An ended lease changes nothing. A repeat of the cursor's last release is answered like the original. */
-function lateAck({ queue, log, released, lastBatch }, lease, marks) {
+function lateAck({ queue, log, released }, lease, marks) {
     if (released?.lease === lease) {
         requireRemembered(released.view, marks, false);
         const plan = resolve(released.view, marks);
-        const rewound = lastBatch?.from < released.view.batch?.from && { ...released.view, batch: lastBatch };
-        if (rewound && resolve(rewound, marks).next !== plan.next) throw new Unspecified('another ack of an id that a rewind has delivered again');
         if (plan.next === released.plan.next && isDeepStrictEqual(plan.nack, released.plan.nack)) {
             queue.saw('ack: repeat of a release');
             return results(plan, true, released.dlq, released.next);
