@@ -12,8 +12,8 @@
 --             goes back in rounds of growing age, so that a recent job in one partition does not
 --             cost the history of another.
 -- Tables:     log_timers, cancelled_timers, log_jobs, log_partitions, log_catalog, log_dlq,
---             job_attempts, those of job_position_v1, job_latest_v1, job_search_v1 and
---             job_status_v1 (read)
+--             job_attempts, those of log_listed_v1, job_position_v1, job_latest_v1, job_search_v1
+--             and job_status_v1 (read)
 -- Locks:      none
 create or replace function queen.job_find_v1(
     p_group queen.log_groups,
@@ -177,7 +177,24 @@ begin
         v_until := v_since;
     end loop;
 
-    -- 6. Look in the history. A dead letter or a row outlasts the hashes, and must not hide a later
+    -- 6. Look for a first delivery from a row of an ordered partition. Step 3 leaves these out,
+    -- because they take a look at every cursor that has work.
+    select 'log', job.partition_id, job."offset"
+    into source, id, number
+    from queen.log_listed_v1(p_group.queue_id, p_group.id) as listed,
+         queen.log_cursor_v1(listed.partition_id, p_group.consumer_group) as consumer,
+         queen.jobs_with_lease_v1(p_group.id, listed.partition_id, consumer.jobs_floor) as job
+    where p_offset is null
+      and p_partition = ''
+      and queen.lease_is_retry_v1(row(consumer.*))
+      and job.hash = p_hash
+      and job.due_at < 'infinity'
+    limit 1;
+    if found then
+        return;
+    end if;
+
+    -- 7. Look in the history. A dead letter or a row outlasts the hashes, and must not hide a later
     -- job.
     if p_offset is null and p_partition in ('', 'Default') then
         select 'log', c_jobs, max(attempt."offset" + 0)
@@ -205,7 +222,7 @@ begin
         end if;
     end if;
 
-    -- 7. Look for a cancelled row, which may outlast its message or that one's hash. One that was
+    -- 8. Look for a cancelled row, which may outlast its message or that one's hash. One that was
     -- never delivered leaves the search to the worker.
     select newest.partition_id, newest."offset"
     into v_row
@@ -220,7 +237,7 @@ begin
     order by newest.ended_at desc
     limit 1;
 
-    -- 8. Look for a dead letter, unless that row is of a later job. Offsets tell the newest job of
+    -- 9. Look for a dead letter, unless that row is of a later job. Offsets tell the newest job of
     -- a partition. Among partitions, the last job to die wins.
     select letter.id, letter.failed_at, letter.partition_id, letter."offset"
     into v_letter
@@ -268,7 +285,7 @@ begin
         return;
     end if;
 
-    -- 9. Look for a timer that no push has set. It may have any key.
+    -- 10. Look for a timer that no push has set. It may have any key.
     select 'timer', timer.message_id, queen.job_number_v1(timer.deliver_at)
     into source, id, number
     from queen.log_timers timer
@@ -281,7 +298,7 @@ begin
         return;
     end if;
 
-    -- 10. Leave the search to the worker, if a partition has messages whose hashes are purged.
+    -- 11. Leave the search to the worker, if a partition has messages whose hashes are purged.
     select 'unhashed', log_partition.id, least(log_partition.txns_start, p_offset + 1)
     into source, id, number
     from unnest(coalesce(c_only, array[c_jobs])) as candidate (id),

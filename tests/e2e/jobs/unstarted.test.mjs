@@ -92,6 +92,17 @@ describe('the attempts of a message that is given back unstarted', { concurrency
         });
     }
 
+    it('rise to one with the next delivery, during which the routes find the old message by its id', async () => {
+        const queue = await KINDS['a job in a named partition'](), routes = jobRoutes(c.queen, queue);
+        await c.queen.ack(unstarted(await take(queue), { delaySeconds: HOUR }));
+        await makeOld(c.instance, queue);
+        await routes.run('x');
+        await take(queue);
+        assert.equal((await routes.cancel('x')).status, 409);
+        const job = await show(queue);
+        assert.deepEqual([job.state, job.attempts], ['running', 1]);
+    });
+
     it('stay at zero while queenctl work cannot reach its handler', async (t) => {
         const queue = await jobQueue(c.queen, ['x']);
         const port = await freePort();
