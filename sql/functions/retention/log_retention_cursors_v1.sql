@@ -48,6 +48,7 @@ begin
         last_change = case
             when queen.cursor_paused_for_v1(c) <= p_end
                 and c.released_at > now()
+                and c.released_pauses
                 and c.worker_id is null
                 then nextval('queen.log_cursor_changes')
             else c.last_change

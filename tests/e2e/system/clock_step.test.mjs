@@ -109,6 +109,21 @@ describe('a step of the database\'s clock', () => {
         assert.equal(result, true);
     });
 
+    it('does not take a late completion for the end of a retry pause', async () => {
+        const results = [];
+        for (const seconds of [0, 20]) {
+            const queue = await filled('b'), failed = await queen.take(queue, ['b']);
+            await failed.ack([['b', 'failed']]);
+            step(-seconds);
+            await queen.push(queue, ['a'], 'a');
+            const batch = new Batch(queen, (await queen.popPartition(queue, 'a')).json);
+            assert.equal((await failed.ack([['b', 'completed']], { leaseId: undefined }))[0].success, true);
+            results.push(await position(queue, 'b', batch));
+            step(seconds);
+        }
+        assert.deepEqual(results, [true, true]);
+    });
+
     for (const catchesUp of [false, true]) {
         it(`hides no write from partitions/changed ${catchesUp ? 'after' : 'before'} the clock has caught up`, async () => {
             const queue = await filled('ab');
