@@ -76,7 +76,7 @@ export class FlowKeys {
 
     /* Makes the replay of a dead letter a held member, if its job is strict. row: what the release gives the group. */
     holdsReplay({ cursor, message: { offset } }, row) {
-        const { queue } = this, dead = this.#at(cursor.log, offset);
+        const { queue } = this, dead = this.#at(cursor.log, offset) ?? this.#diedAfterReplay(cursor, offset);
         if (this.inState('held').some(({ replay }) => replay?.cursor === cursor && replay.offset === offset)) return true;
         if (!dead?.flow.strict || hasOnlyKey(dead)) return false;
         const { id, body, flow, turnAt, pushed, outcomes } = dead;
@@ -84,6 +84,7 @@ export class FlowKeys {
             ...flow.after ? { turnAt, pushed } : { turnAt: queue.now, pushed: queue.nextEvent() } });
         if (offset >= cursor.log.start) cursor.rows.dropped.set(offset, queue.now);
         dead.outcomes = new Map(outcomes).set(cursor, 'cancelled'); // also if its message is gone
+        dead.isReplayed = true;
         dead.isReplaced = this.#lettersOf(dead).every((letter) => letter.cursor === cursor);
         queue.saw('flow job: replayed as held');
         return true;
@@ -94,8 +95,18 @@ export class FlowKeys {
         return this.members.some((member) => member.id === id && member.replay);
     }
 
+    /* Whether the routes for jobs show a job with this id that was cancelled before it reached the log. */
+    showsCancelled(id) {
+        return this.members.some((member) => member.id === id && !member.log && this.#isShown(member));
+    }
+
     #at(log, offset) {
         return this.members.find((member) => member.log === log && member.offset === offset && ['open', 'failed'].includes(member.state));
+    }
+
+    /* A job that was replayed for one group, and has then died in this one. */
+    #diedAfterReplay(cursor, offset) {
+        return this.members.findLast((member) => member.isReplayed && member.offset === offset && member.outcomes.get(cursor) === 'dead');
     }
 
     #lettersOf({ log, offset }) {

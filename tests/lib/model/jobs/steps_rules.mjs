@@ -26,8 +26,9 @@ export async function lookUp(t) {
     const offset = jobOfId(cursor, id), state = offset === undefined ? 'gone' : stateOf(cursor, offset);
     if (mayBeHidden(cursor, id, offset)) throw new Unspecified('a reused id of an old job');
     const { status, json } = await t.request('GET', `/jobs/${t.queue}/${id}${query({ consumerGroup: cursor.group })}`);
+    const withoutMessage = model.keys.showsCancelled(id) ? ['cancelled', null] : 404;
     t.expect(`look up ${id} in ${cursor.name}, of ${log.copies(id).map((one) => `${stateOf(cursor, one)}@${one}`)}, stored from ${log.start}`,
-        status === 200 ? [json.state, json.offset] : status, state === 'gone' ? 404 : [state, offset]);
+        status === 200 ? [json.state, json.offset] : status, state === 'gone' ? withoutMessage : [state, offset]);
     for (const name of [state, `${model.options.jobHistory ? 'with' : 'without'} a history`]) model.saw(`look-up: ${name}`);
     if (reused.includes(id)) model.saw(`look-up: ${offset === log.copies(id).at(-1) ? 'the latest' : 'an earlier'} job of an id`);
 }
