@@ -42,8 +42,8 @@
  *
  *   dead letters  SQL needs the messages that it is to file. Each round adds at least one, and the
  *                 earlier ones stay.
- *   hashes        An ack needs hashes that were purged. Each round restores some, and SQL searches
- *                 only a limited range around each cursor.
+ *   hashes        An ack or a position needs hashes that were purged. Each round restores some,
+ *                 and SQL searches only a limited range around each cursor.
  *   duplicates    A link is a duplicate, or a conditional push repeats a stored one. Each round
  *                 leaves out at least one more item. A pushed duplicate is refused in the end.
  *   keyed job     The job that made a push a duplicate has started, so the push is stored. This

@@ -26,7 +26,7 @@
 --             QT002  an ack is refused. This and the next two have the details of
 --                    log_transaction_acks_v2.
 --             QT003  p_letters lacks a dead letter; the caller reads it and tries again
---             QT006  an ack needs purged hashes; the caller restores them and tries again
+--             QT006  an ack or position needs purged hashes, which the caller restores
 --             QT004  a position names an unknown queue
 --             QT005  a transaction with positions, or without acks, has lost a lease
 --             QT007  maxSize leaves no room, or applies although p_limits names no queue
@@ -302,7 +302,7 @@ begin
             raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
         end if;
         if p_positions is not null then
-            perform queen.positions_apply_v1(p_positions, p_acks.leases);
+            perform queen.positions_apply_v1(p_positions, p_acks.leases, p_acks.restores);
         end if;
 
         -- 10. Check that the acks or positions have released the original of each postponement, and

@@ -153,6 +153,22 @@ describe('a job that ends late', () => {
     });
 });
 
+describe('an old job that a position completes', () => {
+    it('is found by its id after its message is gone', async () => {
+        const queue = await make(['x', 'y']);
+        await pass(4);
+        const { messages: [{ leaseId, consumerGroup }] } = await c.queen.take(queue, ['x', 'y'], { ...wide(2), ...LONG });
+        const { json } = await c.queen.post('/api/v1/transaction', {
+            positions: [{ queue, partition: 'Default', consumerGroup, offset: 2 }], requiredLeases: [leaseId] });
+        assert.equal(json.success, true);
+        await pass(1);
+        for (const id of ['x', 'y']) {
+            const { state, data } = await show(queue, id);
+            assert.deepEqual([state, data ?? null], ['completed', null]);
+        }
+    });
+});
+
 describe('an old dead job', () => {
     it('keeps its history, and is shown from the end of its replay', async () => {
         const [queue, limited] = [await make(['x']), await make(['x'], { maxWaitTimeSeconds: 2 * HOUR })];
