@@ -33,6 +33,7 @@ begin
             when p_new >= queen.cursor_paused_for_v1(c)
                 and c.released_at > p_now
                 and c.released_pauses
+                and c.released_signal in ('failed', 'retry')
                 and c.worker_id is null
                 then nextval('queen.log_cursor_changes')
             else c.last_change

@@ -186,7 +186,7 @@ begin
          queen.jobs_with_lease_v1(p_group.id, listed.partition_id, consumer.jobs_floor) as job
     where p_offset is null
       and p_partition = ''
-      and queen.lease_is_retry_v1(row(consumer.*))
+      and consumer.jobs_floor < 'infinity'
       and job.hash = p_hash
       and job.due_at < 'infinity'
     limit 1;

@@ -49,6 +49,7 @@ begin
             when queen.cursor_paused_for_v1(c) <= p_end
                 and c.released_at > now()
                 and c.released_pauses
+                and c.released_signal in ('failed', 'retry')
                 and c.worker_id is null
                 then nextval('queen.log_cursor_changes')
             else c.last_change

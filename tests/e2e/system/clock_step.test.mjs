@@ -124,6 +124,22 @@ describe('a step of the database\'s clock', () => {
         assert.deepEqual(results, [true, true]);
     });
 
+    it('does not take a late completion for the end of a pause that has ended before', async () => {
+        const queue = unique(), delayed = { consumerGroup: QUEUE_MODE, transactionId: 'b', status: 'failed', delaySeconds: 5 };
+        await queen.push(queue, ['b', 'b2'], 'b');
+        const [{ partitionId, leaseId }] = (await queen.take(queue, ['b'], { batch: 1 })).messages;
+        assert.equal((await queen.ack({ ...delayed, partitionId, leaseId })).json[0].success, true);
+        step(10);
+        await (await queen.take(queue, ['b'], { batch: 1 }, { waitMs: 20000 })).complete();
+        step(-20);
+        await queen.push(queue, ['a'], 'a');
+        const batch = new Batch(queen, (await queen.popPartition(queue, 'a')).json);
+        assert.equal((await queen.ack({ consumerGroup: QUEUE_MODE, transactionId: 'b2', status: 'completed', partitionId })).json[0].success, true);
+        const result = await position(queue, 'b', batch);
+        step(20);
+        assert.equal(result, true);
+    });
+
     for (const catchesUp of [false, true]) {
         it(`hides no write from partitions/changed ${catchesUp ? 'after' : 'before'} the clock has caught up`, async () => {
             const queue = await filled('ab');

@@ -196,7 +196,8 @@ export class FlowKeys {
     /* As dead or cancelled, by the routes for jobs. */
     #isShown(member) {
         const { queue } = this, { log, offset, isCancelled, endedAt } = member;
-        if (!log) return isCancelled && queue.now - endedAt < Math.max(queue.options.dedupWindowSeconds, SHORTEST_CANCEL_RECORD);
+        const { dedupWindowSeconds, completedRetentionSeconds } = queue.options;
+        if (!log) return isCancelled && queue.now - endedAt < Math.max(dedupWindowSeconds, completedRetentionSeconds, SHORTEST_CANCEL_RECORD);
         return this.#lettersOf(member).length > 0 || queue.cursorsOn(log).some((cursor) => stateOf(cursor, offset) === 'cancelled');
     }
 }
