@@ -258,8 +258,8 @@ const ADDITIONS = [
     ...[
         ['has no empty claim in a job queue with rateLimit', '{ acks: 1, pushes: 1, - searches: 1 }',
             'A push could not hand its job to a poll under a limit, so the job cost a search.'],
-        ['has one empty claim after the delivery in a pop by namespace', '{ + claims: 1, + pushes: 1 - pushes: 1, - searches: 2 }',
-            'A poll by namespace did not use the ready board, so a message cost two searches instead of one claim.'],
+        ['has one empty claim after the delivery in a pop by namespace', '{ pushes: 1, + searches: 1 - searches: 2 }',
+            'A poll by namespace did not use the ready board, so a message cost a second search.'],
     ].map(([test, error, corrects]) => ({ releases: SIXTH, file: 'pop/everyday', test, error, corrects })),
     ...[
         ['jobs/routes', 'counts, lists and shows every state, with decrypted payloads', "[ [ ... [ 'completed', + 1, - null, null ] ]"],

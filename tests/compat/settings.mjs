@@ -8,4 +8,6 @@ export const SETTINGS = [
     { releases: ['f596b3d'], file: 'standby', env: { QUEEN_ACK_CONNECTIONS: '4' } },
     // With the patches, its twelve default walks do not meet a tick into a paused queue.
     { releases: ['6ce9280'], file: 'system/queue_model', env: { QUEEN_TEST_WALKS: '15' } },
+    // These count log_pop_serve_v1 as a search, and later ones as a claim.
+    { releases: ['b02cbabf', '0d308695'], file: 'pop/everyday', env: { QUEEN_TEST_SERVE_IS_SEARCH: '1' } },
 ];
