@@ -4,7 +4,7 @@
 -- Parameters: p_leases  the lease ids that the transaction names
 --             p_restores  as of log_ack_by_hash_v1
 -- Returns:    the other positions
--- Raises:     QT006 with a gap of log_hash_gap_v1 as DETAIL, if a job's record would lack its id
+-- Raises:     QT006 with gaps of log_hash_gap_v1 as DETAIL, if a job's record would lack its id
 -- Algorithm:  the job's lease must be live, or one of p_leases.
 --             The position then completes the jobs up to it that this lease still holds. Moving the
 --             cursor would repeat those of other consumers.
@@ -23,7 +23,6 @@ declare
     c_now constant timestamptz := statement_timestamp();
     v_lease record;
     v_jobs record;
-    v_gap jsonb;
     v_settled bigint[] := '{}';
 begin
     for v_lease in
@@ -52,20 +51,21 @@ begin
                        from queen.log_txns_between_v1(j.partition_id, j."offset", j."offset") as t)
                end) as hashes,
                array_agg('completed'::text) as statuses,
-               min(j."offset") filter (where j.hash is null) as first_old,
-               max(j."offset") filter (where j.hash is null) as last_old
+               jsonb_agg(distinct purged.gap) filter (where purged.gap is not null) as gaps
         into v_jobs
         from queen.jobs_leased_v1(v_lease.worker_id) as j
+        left join lateral (
+            -- Each gap is cut to the job's own segment, so that none overlap.
+            select jsonb_set(wide, '{last}', wide -> 'first') as gap
+            from queen.log_hash_gap_v1(j.partition_id, j."offset", j."offset", j."offset") as wide
+            where j.hash is null and v_lease.job_history and p_restores
+            offset 0
+        ) as purged on true
         where j.partition_id = v_lease.partition_id
           and j."offset" <= v_lease.upto
           and j.due_at >= c_now;
-        if v_lease.job_history and p_restores then
-            v_gap := queen.log_hash_gap_v1(
-                v_lease.partition_id, v_jobs.first_old, v_jobs.last_old, v_jobs.last_old);
-        end if;
-        if v_gap is not null then
-            raise exception 'purged hashes'
-                using errcode = 'QT006', detail = jsonb_build_array(v_gap)::text;
+        if v_jobs.gaps is not null then
+            raise exception 'purged hashes' using errcode = 'QT006', detail = v_jobs.gaps::text;
         elsif v_jobs.offsets is not null then
             perform queen.job_ack_v1(
                 v_lease.partition_id, v_lease.consumer_group, '', v_jobs.offsets, v_jobs.hashes,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CLOCK_SETTINGS, passHours } from '../../lib/internals/clock.mjs';
 import { storedJobNotes } from '../../lib/internals/job_rows.mjs';
-import { ackOf, HOUR, jobQueue, jobRoutes, wide, workOff } from '../../lib/jobs.mjs';
+import { ackOf, HOUR, jobIds, jobQueue, jobRoutes, wide, workOff } from '../../lib/jobs.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
 
@@ -166,6 +166,23 @@ describe('an old job that a position completes', () => {
             const { state, data } = await show(queue, id);
             assert.deepEqual([state, data ?? null], ['completed', null]);
         }
+    });
+
+    it('costs no restore of the jobs between it and another of its lease', async () => {
+        const restored = [];
+        for (const between of [100, 200]) {
+            const queue = await make(['x']), ids = jobIds(between);
+            for (const id of [...ids, 'y']) await c.queen.push(queue, [id]);
+            await pass(4);
+            const { messages } = await c.queen.take(queue, ['x', ...ids, 'y'], { ...wide(between + 2), ...LONG });
+            await c.queen.ackBatch(messages.slice(1, -1).map((message) => ackOf(message, 'completed')));
+            const count = async () => Number(await c.instance.psql('select count(*) from queen.log_old_txns')), before = await count();
+            const { json } = await c.queen.post('/api/v1/transaction', {
+                positions: [{ queue, partition: 'Default', consumerGroup: messages[0].consumerGroup, offset: between + 2 }] });
+            assert.equal(json.success, true);
+            restored.push(await count() - before);
+        }
+        assert.deepEqual(restored, [2, 2]);
     });
 });
 
