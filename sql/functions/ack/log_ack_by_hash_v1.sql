@@ -98,9 +98,6 @@ begin
             return queen.ack_refusal_v1('invalid or expired lease', p_partition_id, p_group, p_worker);
         end if;
         v_cursor := v_row.released_from - 1;
-        if v_row.batch_end is not null then
-            v_row.attempt_offset := v_row.released_from; -- the stored one is a later delivery's
-        end if;
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
