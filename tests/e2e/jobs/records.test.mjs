@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CLOCK_SETTINGS, passHours } from '../../lib/internals/clock.mjs';
 import { storedJobNotes } from '../../lib/internals/job_rows.mjs';
+import { rebuiltHashRows } from '../../lib/internals/txns.mjs';
 import { ackOf, HOUR, jobIds, jobQueue, jobRoutes, wide, workOff } from '../../lib/jobs.mjs';
 import { assertError, until, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
@@ -176,11 +177,11 @@ describe('an old job that a position completes', () => {
             await pass(4);
             const { messages } = await c.queen.take(queue, ['x', ...ids, 'y'], { ...wide(between + 2), ...LONG });
             await c.queen.ackBatch(messages.slice(1, -1).map((message) => ackOf(message, 'completed')));
-            const count = async () => Number(await c.instance.psql('select count(*) from queen.log_old_txns')), before = await count();
+            const before = await rebuiltHashRows(c.instance);
             const { json } = await c.queen.post('/api/v1/transaction', {
                 positions: [{ queue, partition: 'Default', consumerGroup: messages[0].consumerGroup, offset: between + 2 }] });
             assert.equal(json.success, true);
-            restored.push(await count() - before);
+            restored.push(await rebuiltHashRows(c.instance) - before);
         }
         assert.deepEqual(restored, [2, 2]);
     });

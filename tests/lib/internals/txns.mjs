@@ -13,6 +13,9 @@ export const deleteHashes = (instance, scope) => instance.psql(`delete from quee
 /* Deletes the hashes that were rebuilt for the delivery of old messages. */
 export const deleteRebuiltHashes = (instance, scope) => instance.psql(`delete from queen.log_old_txns where partition_id in ${partitionsOf(scope)}`);
 
+/* How many rows of hashes were rebuilt, in all queues. */
+export const rebuiltHashRows = async (instance) => Number(await instance.psql('select count(*) from queen.log_old_txns'));
+
 export const ageHashes = (instance, scope, interval) =>
     instance.psql(`update queen.log_txns set ${earlier(interval, 'created_at')} where partition_id in ${partitionsOf(scope)}`);
 
