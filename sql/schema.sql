@@ -889,6 +889,7 @@ create table queen.log_timers (
     in_flow boolean,                               -- true = it has a row in flow_jobs
     reopens boolean,                               -- true = a replay for one group, whose fire stores no message (timers_reopen_v1)
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
+    is_job boolean,                                -- true = it was pushed to a job queue
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);

@@ -97,7 +97,7 @@ begin
             end if;
             v_pushes := v_pushes || v_op;
             continue when p_ops[v_order[turn + 1]] = 'push' and p_keys[v_order[turn + 1]] <> v_op.key;
-            v_firsts := queen.log_timers_push_v1(v_pushes);
+            v_firsts := queen.log_timers_push_v1(v_pushes, p_are_jobs => p_creates_jobs);
             for i in 1 .. cardinality(v_pushes) loop
                 ordinal := v_order[turn - cardinality(v_pushes) + i];
                 deliver_at := v_pushes[i].deliver_at;

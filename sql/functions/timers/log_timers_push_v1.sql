@@ -4,6 +4,7 @@
 -- Parameters: p_pushes     in the order of their locks. No two in a queue have the same key or
 --                 transaction id.
 --             p_pushed_at  as of flow_jobs_add_v1
+--             p_are_jobs   as of push_timers_insert_v1
 -- Returns:    for each push: its message_id if this call or an earlier try has stored it; the id of
 --             the message that it repeats; NULL if a timer for another partition, or one that was
 --             not pushed, has the key
@@ -14,13 +15,15 @@
 -- Tables:     log_timers (read, insert, delete), those of the functions called
 -- Locks, in order: the log_timers rows, those of flow_jobs_add_v1
 create or replace function queen.log_timers_push_v1(
-    p_pushes queen.timer_push[], p_pushed_at timestamptz[] default null
+    p_pushes queen.timer_push[], p_pushed_at timestamptz[] default null,
+    p_are_jobs boolean default false
 )
 returns uuid[]
 language plpgsql
 as $$
 declare
-    v_stored uuid[] := queen.push_timers_insert_v1(p_pushes, p_receipt_by_key => false);
+    v_stored uuid[] := queen.push_timers_insert_v1(
+        p_pushes, p_receipt_by_key => false, p_are_jobs => p_are_jobs);
     c_now constant timestamptz := clock_timestamp();
     v_originals uuid[];
     v_has_flows boolean;
@@ -53,7 +56,8 @@ begin
         end loop;
     end if;
     if v_beside is not null then
-        v_stored := v_stored || queen.push_timers_insert_v1(v_beside, p_receipt_by_key => true);
+        v_stored := v_stored || queen.push_timers_insert_v1(
+            v_beside, p_receipt_by_key => true, p_are_jobs => p_are_jobs);
     end if;
 
     if cardinality(v_results) < cardinality(p_pushes) or num_nonnulls(variadic v_originals) > 0 then

@@ -3,11 +3,12 @@
 --
 -- Parameters: p_receipt_by_key  a fire leaves its receipt under the timer's key, not the
 --                 transaction id
+--             p_are_jobs  they are for job queues
 -- Returns:    the message ids of the inserted timers, in the order of p_pushes
 -- Tables:     log_timers (insert)
 -- Locks:      the log_timers rows, in the order of p_pushes
 create or replace function queen.push_timers_insert_v1(
-    p_pushes queen.timer_push[], p_receipt_by_key boolean
+    p_pushes queen.timer_push[], p_receipt_by_key boolean, p_are_jobs boolean default false
 )
 returns uuid[]
 language plpgsql
@@ -18,14 +19,14 @@ begin
     with inserted as (
         insert into queen.log_timers as t (
             queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
-            created_at, updated_at, push_digest, undelayed, in_flow)
+            created_at, updated_at, push_digest, undelayed, in_flow, is_job)
         select p.queue, p.key, p.partition, p.deliver_at,
                case when p.flow ?| '{concurrency,after}' then 'infinity' else p.deliver_at end,
                p.txn, p.message_id, p.hash, p.blob, now(), now(),
                queen.push_digest_v1(
                    p.partition,
                    case when p_receipt_by_key then p.key else convert_from(p.txn, 'UTF8') end),
-               p.undelayed, nullif(p.flow is not null, false)
+               p.undelayed, nullif(p.flow is not null, false), nullif(p_are_jobs, false)
         -- as a table, unnest would copy large payloads to a file
         from (select unnest(p_pushes) as push) as u
         cross join lateral (select (u.push).*) as p

@@ -1,7 +1,9 @@
 // A request with the header Queen-Task never creates an ordered queue.
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { hold } from '../../lib/hold.mjs';
+import { commitWaits, gateCommits, HOLD_COMMITS_SQL } from '../../lib/internals/late_commits.mjs';
 import { duringOutage } from '../../lib/outage.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -112,6 +114,25 @@ describe('the requests of a task', () => {
             const { headers } = await send('POST', 'push', { items }, { task: 'yes' });
             assert.match(headers['queen-warning'], /Queen-Task was ignored: it must be plain or encrypted/);
         });
+    });
+
+    describe('whose commit follows the deletion of their queue', () => {
+        before(() => gateCommits(c.instance));
+
+        for (const [kind, fields] of Object.entries({ flow: { flow: { key: unique(), concurrency: 1 } }, delayed: { delaySeconds: 0.1 } })) {
+            it(`create a job queue for a ${kind} job`, async () => {
+                const queue = unique();
+                await create(queue);
+                await push(queue, JOB_KINDS.delayed); // only the first timer locks its queue
+                const release = await hold(c.instance, HOLD_COMMITS_SQL);
+                const late = push(queue, fields); // with a transactionId, it would lock the partition
+                await until(() => commitWaits(c.instance), 'the push waits').then(() => c.queen.delete(queue)).finally(release);
+                const [{ transaction_id: id }] = (await late).json;
+
+                assert.equal((await until(() => optionsOf(queue), 'the job is due')).leaseScope, 'message');
+                await c.queen.take(queue, [id]);
+            });
+        }
     });
 
     it('ask nothing more of the database for a push to a job queue', async () => {

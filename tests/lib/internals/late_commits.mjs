@@ -2,14 +2,17 @@
 
 const KEY = 7800;
 
-/* Makes every commit that has stored messages or changed a queue wait while a session holds HOLD_COMMITS_SQL. */
+/* Makes every commit that has stored messages or timers, or changed a queue, wait while a session holds HOLD_COMMITS_SQL. */
 export const gateCommits = (instance) => instance.psql(`
     create function public.gate() returns trigger language plpgsql as 'begin perform pg_advisory_xact_lock_shared(${KEY}); return null; end';
     create constraint trigger gate after insert on queen.log_segments initially deferred for each row execute function public.gate();
+    create constraint trigger gate after insert on queen.log_timers initially deferred for each row execute function public.gate();
     create constraint trigger gate after update on queen.queues initially deferred for each row execute function public.gate();
     alter function public.gate() set lock_timeout = 0`);
 
 export const HOLD_COMMITS_SQL = `select pg_advisory_xact_lock(${KEY})`;
+
+export const commitWaits = async (instance) => await instance.psql(`select count(*) from pg_locks where objid = ${KEY} and not granted`) !== '0';
 
 /* Whether a commit has waited for longer than two looks of the keeper overlap. */
 export const commitIsLate = async (instance) => await instance.psql(
