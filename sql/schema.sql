@@ -364,6 +364,7 @@ create table queen.log_consumers (
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
     consumption consumption,                         -- the last ack, where released_at does not tell it
+    released_start bigint,                           -- attempt_offset of the last lease that ended with a signal
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -737,6 +738,7 @@ create table queen.log_passed_ranges (
     last_offset bigint not null,
     named bytea not null,     -- the ack's own hashes, or keys (ack_key_v1) where it gave offsets; 16 bytes each
     lease_expires_at timestamptz not null,
+    lease_offsets int8range,  -- of the whole batch; NULL = not recorded
     primary key (worker_id, partition_id, consumer_group, first_offset)
 );
 create index log_passed_ranges_expiry on log_passed_ranges (lease_expires_at);
@@ -750,6 +752,7 @@ create table queen.log_passed (
     hashes bytea[] not null,
     lease_expires_at timestamptz not null,
     offsets bigint[],         -- aligned with hashes; NULL = not recorded
+    lease_offsets int8range,  -- of the whole batch; NULL = not recorded
     primary key (worker_id, partition_id, consumer_group)
 );
 create index log_passed_expiry on log_passed (lease_expires_at);

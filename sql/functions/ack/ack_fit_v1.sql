@@ -3,6 +3,7 @@
 -- Parameters: p_hashes, p_given  aligned: the items, and their offsets; NULL = it gives none
 --             p_found   aligned: where each id is known to stand, which saves reading it again
 --             p_cursor  the first open offset
+--             p_trusted  offsets that are also obeyed if their id is no longer stored
 -- Returns:    fitting    p_given, with NULL for each offset that is not obeyed
 --             misplaced  whether there is such an offset
 --             gap        a result of log_hash_gap_v1. Those purged hashes could make more fit.
@@ -16,7 +17,8 @@ create or replace function queen.ack_fit_v1(
     p_cursor bigint,
     out fitting bigint[],
     out misplaced boolean,
-    out gap jsonb
+    out gap jsonb,
+    p_trusted int8range default null
 )
 language plpgsql stable
 as $$
@@ -46,12 +48,12 @@ begin
                item.given between p_cursor - c_batch and p_cursor + c_batch as is_near
         from unnest(p_hashes, p_given, p_found) with ordinality as item (hash, given, known, ord)
     )
-    select array_agg(case when stored = hash then given end order by ord),
-           bool_or(given is not null and stored is distinct from hash),
+    select array_agg(case when fits then given end order by ord),
+           bool_or(given is not null and not fits),
            min(given) filter (where stored is null and is_near),
            max(given) filter (where stored is null and is_near)
     into fitting, misplaced, v_first_purged, v_last_purged
-    from checked;
+    from checked, coalesce(stored = hash, given <@ p_trusted, false) as fits;
     gap := queen.log_hash_gap_v1(p_partition_id, v_first_purged, v_last_purged, p_cursor);
 end
 $$;

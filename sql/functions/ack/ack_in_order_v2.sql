@@ -53,7 +53,8 @@ begin
         perform queen.log_passed_range_add_v1(
             p_row.partition_id, p_row.consumer_group, p_row.worker_id, p_row.lease_expires_at,
             p_cursor + 1, v_passed,
-            (select string_agg(hash, '') from unnest(p_hashes) as hash));
+            (select string_agg(hash, '') from unnest(p_hashes) as hash),
+            p_row.attempt_offset, p_row.batch_end);
     end if;
 
     -- 3. For a dead letter, commit the messages before it. The lease stays until it is filed.

@@ -215,6 +215,7 @@ begin
                        (array_agg(resolved.highest order by resolved.ord desc))[2],
                        min(resolved.low) - 1) as before,
                    min(resolved.low) as low,
+                   min(resolved.attempt_offset) as attempt_offset,
                    string_agg(resolved.hashes, '') as named,
                    min(resolved.lease_expires_at) as expires_at,
                    array_agg(resolved.ord) as ords,
@@ -242,7 +243,8 @@ begin
                       when acked.upto - acked.low + 1 > length(acked.named) / 16
                           then queen.log_passed_range_add_v1(
                               acked.pid, acked.consumer_group, acked.worker, acked.expires_at,
-                              acked.low, acked.upto, acked.named)
+                              acked.low, acked.upto, acked.named,
+                              acked.attempt_offset, acked.batch_end)
                   end
     )
     -- 4. Return a row for each ack. The filter keeps every row, and renews the leases that are due.

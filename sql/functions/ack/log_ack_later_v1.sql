@@ -120,7 +120,8 @@ begin
         perform queen.log_passed_range_add_v1(
             c_id, p_cursor.consumer_group, p_cursor.worker_id, p_cursor.lease_expires_at, p_from,
             v_done,
-            (select string_agg(hash, '') from unnest(coalesce(p_names, p_hashes)) as hash));
+            (select string_agg(hash, '') from unnest(coalesce(p_names, p_hashes)) as hash),
+            p_cursor.attempt_offset, p_cursor.batch_end);
     end if;
 
     -- 3. Give each of the collected messages a row, under the batch's lease.
@@ -173,6 +174,7 @@ begin
                     p_cursor, p_now, p_worker, p_from, v_upto, v_upto - p_cursor.committed, 'aside',
                     v_first)
             ),
+        released_start = p_cursor.attempt_offset,
         last_change = nextval('queen.log_cursor_changes'),
         consumption = queen.cursor_consumption_v1(
             p_cursor, p_now, v_upto - p_cursor.committed, v_rows.completes),

@@ -30,9 +30,11 @@ begin
             from generate_series(1, length(v_range.named), 16) as i
         ), added as (
             insert into queen.log_passed as k (
-                partition_id, consumer_group, worker_id, hashes, offsets, lease_expires_at)
+                partition_id, consumer_group, worker_id, hashes, offsets, lease_expires_at,
+                lease_offsets)
             select v_range.partition_id, v_range.consumer_group, v_range.worker_id,
-                   array_agg(s.hash), array_agg(s.place), v_range.lease_expires_at
+                   array_agg(s.hash), array_agg(s.place), v_range.lease_expires_at,
+                   v_range.lease_offsets
             from (
                 -- A key names its own message, and a hash that is named n times the n lowest.
                 select mention.hash, mention.place,
@@ -55,7 +57,8 @@ begin
             do update
             set hashes = k.hashes || excluded.hashes,
                 offsets = case when k.offsets is not null then k.offsets || excluded.offsets end,
-                lease_expires_at = excluded.lease_expires_at
+                lease_expires_at = excluded.lease_expires_at,
+                lease_offsets = coalesce(excluded.lease_offsets, k.lease_offsets)
         ), removed as (
             delete from queen.log_passed_ranges r
             where (r.worker_id, r.partition_id, r.consumer_group, r.first_offset)

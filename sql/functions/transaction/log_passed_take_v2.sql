@@ -26,6 +26,7 @@ declare
     v_given bigint[];
 begin
     -- 1. Check the offsets. A passed message may be deleted by now, so its record counts too.
+    -- Any other deleted message of the lease has had its ack, whose repeat must take nothing.
     if c_given is not null and p_passed.offsets is not null then
         v_fit := queen.ack_fit_v1(
             p_ack.partition_id, c_hashes, c_given,
@@ -37,7 +38,7 @@ begin
                 end
                 from unnest(c_hashes, c_given) as item (hash, given)
             ),
-            p_passed.offsets[1]);
+            p_passed.offsets[1], p_trusted => p_passed.lease_offsets);
         if v_fit.gap is not null and p_restores then
             raise exception 'purged hashes'
                 using errcode = 'QT006', detail = jsonb_build_array(v_fit.gap)::text;

@@ -78,6 +78,35 @@ describe('ack repeat', { concurrency: 8 }, () => {
         assert.deepEqual(await ackMixed(batch, marks), first);
     });
 
+    for (const marks of [[['a', 'completed']], [['b', 'failed'], ['a', 'completed']], [['a', 'retry']]]) {
+        it(`holds after a rewind has leased an earlier message with its id: ${marks.join(' ')}`, async () => {
+            const queue = unique(), group = { consumerGroup: 'g', subscriptionMode: 'all' };
+            await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+            for (const id of ['a', 'b', 'c', 'a']) await c.queen.push(queue, [id]);
+            await (await c.queen.take(queue, ['a'], { ...group, batch: 1 })).complete();
+            const batch = await c.queen.take(queue, ['b', 'c', 'a'], group);
+            const first = await ackMixed(batch, marks);
+            assert.ok(first.every((r) => r.success && r.leaseReleased && !r.noop), JSON.stringify(first));
+            const seek = await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
+            assert.equal(seek.status, 200, seek.text);
+            const again = await c.queen.take(queue, ['a', 'b', 'c', 'a'], group);
+            assert.deepEqual(await ackMixed(batch, marks), first);
+            assert.ok((await again.complete()).every((r) => r.success && r.leaseReleased && !r.noop));
+        });
+    }
+
+    it('holds for an id that recurs, after a partial ack and the next lease', async () => {
+        const queue = unique(), ids = ['a', 'b', 'a', 'c'], marks = [['a', 'completed'], ['c', 'failed']];
+        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        for (const id of ids) await c.queen.push(queue, [id]);
+        const batch = await c.queen.take(queue, ids);
+        await batch.ack([['a', 'completed']]);
+        const first = await ackMixed(batch, marks);
+        assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
+        await c.queen.take(queue, ids.slice(1));
+        assert.deepEqual(await ackMixed(batch, marks), first);
+    });
+
     it('holds after a partial ack, too', async () => {
         const { queue, batch } = await leased(['a', 'b', 'c']);
         await batch.ack([['a', 'completed']]);

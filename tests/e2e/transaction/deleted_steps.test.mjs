@@ -1,0 +1,86 @@
+// A step commits once, even if retention deletes its message and an earlier ack has passed another one with its id.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
+import { CLOCK_SETTINGS, passHours } from '../../lib/internals/clock.mjs';
+import { Batch, unique, useQueen } from '../../lib/queen.mjs';
+
+const OPTIONS = { dedupWindowSeconds: 0, retentionEnabled: true, completedRetentionSeconds: 3600 };
+const LONG = { leaseSeconds: 100000 };
+
+describe('a step whose message is deleted', () => {
+    const c = useQueen({ env: CLOCK_SETTINGS });
+    const far = useFarHost(c, { workers: 1, env: { ...CLOCK_SETTINGS, QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0' } });
+
+    /* Leases the ids, each from its own segment, after `settled` other messages. */
+    async function lease(ids, { settled = 0, ...options } = {}) {
+        const queue = unique();
+        await c.queen.configure(queue, { ...OPTIONS, ...options });
+        for (let i = 0; i < settled; i++) {
+            await c.queen.push(queue, ['other']);
+            await (await c.queen.take(queue, ['other'])).complete();
+        }
+        for (const id of ids) await c.queen.push(queue, [id]);
+        return c.queen.take(queue, [...ids], LONG);
+    }
+
+    /* Acks one message and pushes its id; true if it committed, else the reason. */
+    async function step({ json: { queue }, leaseId, partitionId }, transactionId, offset) {
+        const { json } = await c.queen.post('/api/v1/transaction', {
+            operations: [{ type: 'ack', transactionId, partitionId, offset }, { type: 'push', queue: `${queue}-out`, payload: 1 }],
+            requiredLeases: [leaseId],
+        });
+        return json.success || json.reason;
+    }
+
+    async function deleteSettled() {
+        for (const hours of [3, 1]) await passHours(c.instance, hours);
+    }
+
+    for (const [what, ids, offsets] of [
+        ['it has passed the other', 'aa', [1]],
+        ['it came after the passing step', 'aba', [1, 2]],
+        ['it came before the passing step', 'aab', [0, 2]],
+        ['it was passed too', 'aab', [2, 1]],
+        ['its lease is still live', 'aab', [1]],
+        ['the other is still open', 'aab', [0]],
+    ]) {
+        it(`is not repeated if ${what}`, async () => {
+            const batch = await lease(ids);
+            const steps = async () => {
+                const results = [];
+                for (const offset of offsets) results.push(await step(batch, ids[offset], offset));
+                return results;
+            };
+            assert.deepEqual(await steps(), offsets.map(() => true));
+            assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
+            await deleteSettled();
+            assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
+        });
+    }
+
+    for (const [what, host, marks, options] of [
+        ['an ack through the flusher', c, [['d']]],
+        ['an ack by hash', far, [['d']]],
+        ['a dead letter', c, [['d', 'dlq']]],
+        ['a retry for later', c, [['c'], ['d', 'failed']], { retryMode: 'later' }],
+    ]) {
+        it(`is not repeated after ${what} has passed the other`, async () => {
+            const batch = await lease('aabcd', options);
+            assert.equal(await step(batch, 'a', 0), true);
+            await new Batch(host.queen, batch.json).ack(marks);
+            assert.equal(await step(batch, 'b', 2), true);
+            await deleteSettled();
+            assert.deepEqual([await step(batch, 'a', 0), await step(batch, 'a', 1)], ['ack_rejected', true]);
+        });
+    }
+
+    it('goes by its id if its offset lies outside the lease', async () => {
+        for (const offset of [0, 99]) {
+            const batch = await lease('abc', { settled: 1 });
+            assert.deepEqual([await step(batch, 'c', 3), await step(batch, 'b', 2)], [true, true]);
+            await deleteSettled();
+            assert.deepEqual([await step(batch, 'a', offset), await step(batch, 'a', offset)], [true, 'ack_rejected']);
+        }
+    });
+});
