@@ -364,7 +364,7 @@ create table queen.log_consumers (
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
     consumption consumption,                         -- the last ack, where released_at does not tell it
-    released_start bigint,                           -- attempt_offset of the last lease that ended with a signal
+    released_start bigint,                           -- attempt_offset at the last failed or retry
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -892,7 +892,7 @@ create table queen.log_timers (
     in_flow boolean,                               -- true = it has a row in flow_jobs
     reopens boolean,                               -- true = a replay for one group, whose fire stores no message (timers_reopen_v1)
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
-    is_job boolean,                                -- true = it was pushed to a job queue
+    is_job boolean,                                -- true = it was made for a job queue
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);

@@ -18,7 +18,7 @@ create or replace function queen.ack_fit_v1(
     out fitting bigint[],
     out misplaced boolean,
     out gap jsonb,
-    p_trusted int8range default null
+    p_trusted int8multirange default null
 )
 language plpgsql stable
 as $$

@@ -43,8 +43,8 @@ begin
                     p_signal, p_off)
             ),
         released_start = case
-            when p_signal is null then c.released_start
-            else p_row.attempt_offset
+            when p_signal in ('failed', 'retry') then p_row.attempt_offset
+            else c.released_start
         end,
         last_change = nextval('queen.log_cursor_changes'),
         released_pauses = case

@@ -98,9 +98,13 @@ begin
             return queen.ack_refusal_v1('invalid or expired lease', p_partition_id, p_group, p_worker);
         end if;
         v_cursor := v_row.released_from - 1;
-        -- The stored start may be a later delivery's. An ack that completes its batch has doubted no id.
-        v_row.attempt_offset := case when v_row.released_signal is null then v_row.released_from
-                                     else coalesce(v_row.released_start, v_row.attempt_offset) end;
+        -- attempt_offset may be that of a later delivery. The ids that were in doubt
+        -- decide only where these two signals left the cursor.
+        v_row.attempt_offset := case
+            when v_row.released_signal in ('failed', 'retry')
+                then coalesce(v_row.released_start, v_row.attempt_offset)
+            else v_row.released_from
+        end;
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;

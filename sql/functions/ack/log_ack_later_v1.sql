@@ -174,7 +174,6 @@ begin
                     p_cursor, p_now, p_worker, p_from, v_upto, v_upto - p_cursor.committed, 'aside',
                     v_first)
             ),
-        released_start = p_cursor.attempt_offset,
         last_change = nextval('queen.log_cursor_changes'),
         consumption = queen.cursor_consumption_v1(
             p_cursor, p_now, v_upto - p_cursor.committed, v_rows.completes),

@@ -52,8 +52,9 @@ begin
     end if;
     v_first := greatest(v_row.committed + 1, v_row.attempt_offset);
     if p_off > v_first and not v_row.lease_conflated and queen.lease_is_live_v1(v_row, v_now) then
-        perform queen.log_passed_range_add_v1(p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_first, p_off - 1, '',
-                                              v_row.attempt_offset, v_row.batch_end);
+        perform queen.log_passed_range_add_v1(
+            p_partition_id, p_group, v_row.worker_id, v_row.lease_expires_at, v_first, p_off - 1,
+            '', v_row.attempt_offset, v_row.batch_end);
     end if;
     v_id := queen.dlq_insert_v1(v_row, p_off, p_error, v_row.batch_retry_count, p_message_id, p_txn, p_payload);
     v_row.batch_end := greatest(coalesce(v_row.batch_end, v_row.released_end), p_off);
@@ -63,7 +64,6 @@ begin
          released_upto, released_signal, released_offset)
         = (select * from queen.cursor_released_v1(v_row, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off)),
-        released_start = v_row.attempt_offset,
         last_change = nextval('queen.log_cursor_changes'),
         last_error = queen.nack_error_v1(c.last_error, p_off),
         shelved = queen.log_unshelve_v1(row(c.*))

@@ -61,7 +61,6 @@ begin
                         c, clock_timestamp(), c.worker_id, c.committed + 1, c.committed, 0, 'job',
                         p_offset)
                 ),
-            released_start = c.attempt_offset,
             last_change = nextval('queen.log_cursor_changes'),
             consumption = queen.cursor_consumption_v1(v_cursor, clock_timestamp(), 0, v_acked),
             jobs_floor = v_floor,

@@ -36,12 +36,12 @@ begin
     v_waits := queen.flow_waits_for_key_v1(v_dead);
     insert into queen.log_timers (
         queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
-        created_at, updated_at, push_digest, in_flow, reopens)
+        created_at, updated_at, push_digest, in_flow, reopens, is_job)
     values (p_queue, c_id, 'Default', c_now,
             case when v_waits then 'infinity' else c_now end,
             convert_to('dlq:' || p_id, 'UTF8'), c_id, p_hash, p_blob, c_now, c_now,
             queen.push_digest_v1('Default', 'dlq:' || p_id),
-            true, p_for_group);
+            true, p_for_group, true);
     insert into queen.flow_jobs (
         message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
         is_strict, queue, timer_key, job_id, replayed_for, unfinished_in, replay_partition_id,

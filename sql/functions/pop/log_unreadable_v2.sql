@@ -105,7 +105,6 @@ begin
                     coalesce(consumer.handoff_from, consumer.committed + 1), consumer.batch_end,
                     consumer.batch_end - consumer.committed, 'dlq', consumer.batch_end)
             ),
-        released_start = consumer.attempt_offset,
         last_change = nextval('queen.log_cursor_changes'),
         shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.partition_id = p_partition_id

@@ -118,9 +118,10 @@ begin
         elsif v_name in ('schedule', 'reschedule') then
             txn := v_op.txn;
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
-                                               hash, blob, created_at, updated_at)
+                                               hash, blob, created_at, updated_at, is_job)
             values (v_op.queue, v_op.key, v_op.partition, deliver_at, deliver_at, txn,
-                    v_op.message_id, v_op.hash, v_op.blob, v_now, v_now)
+                    v_op.message_id, v_op.hash, v_op.blob, v_now, v_now,
+                    nullif(queen.queue_spread_v1(v_op.queue) < 0, false))
             on conflict (queue, timer_key) do update
             set partition = excluded.partition, deliver_at = excluded.deliver_at,
                 visible_at = excluded.visible_at, txn = excluded.txn,

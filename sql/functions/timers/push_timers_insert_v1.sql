@@ -3,9 +3,9 @@
 --
 -- Parameters: p_receipt_by_key  a fire leaves its receipt under the timer's key, not the
 --                 transaction id
---             p_are_jobs  they are for job queues
+--             p_are_jobs  they are for job queues, which need not exist yet
 -- Returns:    the message ids of the inserted timers, in the order of p_pushes
--- Tables:     log_timers (insert)
+-- Tables:     log_timers (insert), queues (read)
 -- Locks:      the log_timers rows, in the order of p_pushes
 create or replace function queen.push_timers_insert_v1(
     p_pushes queen.timer_push[], p_receipt_by_key boolean, p_are_jobs boolean default false
@@ -26,7 +26,8 @@ begin
                queen.push_digest_v1(
                    p.partition,
                    case when p_receipt_by_key then p.key else convert_from(p.txn, 'UTF8') end),
-               p.undelayed, nullif(p.flow is not null, false), nullif(p_are_jobs, false)
+               p.undelayed, nullif(p.flow is not null, false),
+               nullif(p_are_jobs or queen.queue_spread_v1(p.queue) < 0, false)
         -- as a table, unnest would copy large payloads to a file
         from (select unnest(p_pushes) as push) as u
         cross join lateral (select (u.push).*) as p

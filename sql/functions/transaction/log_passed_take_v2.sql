@@ -38,7 +38,11 @@ begin
                 end
                 from unnest(c_hashes, c_given) as item (hash, given)
             ),
-            p_passed.offsets[1], p_trusted => p_passed.lease_offsets);
+            p_passed.offsets[1],
+            p_trusted => multirange(p_passed.lease_offsets) - (
+                select range_agg(int8range(place, place, '[]'))
+                from unnest(p_passed.offsets) as place
+            ));
         if v_fit.gap is not null and p_restores then
             raise exception 'purged hashes'
                 using errcode = 'QT006', detail = jsonb_build_array(v_fit.gap)::text;

@@ -119,18 +119,23 @@ describe('the requests of a task', () => {
     describe('whose commit follows the deletion of their queue', () => {
         before(() => gateCommits(c.instance));
 
-        for (const [kind, fields] of Object.entries({ flow: { flow: { key: unique(), concurrency: 1 } }, delayed: { delaySeconds: 0.1 } })) {
-            it(`create a job queue for a ${kind} job`, async () => {
+        // No push has a transactionId, with which it would lock its partition.
+        for (const [what, write] of Object.entries({
+            'a flow job': (queue) => push(queue, { flow: { key: unique(), concurrency: 1 } }),
+            'a delayed job': (queue) => push(queue, { delaySeconds: 0.1 }),
+            'a timer': (queue) => send('POST', 'timers', [{ op: 'schedule', queue, timerKey: 'a', txn: 'a', delayMs: 100, payload: btoa('1') }]),
+        })) {
+            it(`create a job queue for ${what}`, async () => {
                 const queue = unique();
                 await create(queue);
                 await push(queue, JOB_KINDS.delayed); // only the first timer locks its queue
                 const release = await hold(c.instance, HOLD_COMMITS_SQL);
-                const late = push(queue, fields); // with a transactionId, it would lock the partition
-                await until(() => commitWaits(c.instance), 'the push waits').then(() => c.queen.delete(queue)).finally(release);
-                const [{ transaction_id: id }] = (await late).json;
+                const late = write(queue);
+                await until(() => commitWaits(c.instance), 'the commit waits').then(() => c.queen.delete(queue)).finally(release);
+                assert.ok((await late).status < 300);
 
                 assert.equal((await until(() => optionsOf(queue), 'the job is due')).leaseScope, 'message');
-                await c.queen.take(queue, [id]);
+                assert.deepEqual((await c.queen.pop(queue)).json.messages.map(({ data }) => data), [1]);
             });
         }
     });

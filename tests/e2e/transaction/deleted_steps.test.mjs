@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { CLOCK_SETTINGS, passHours } from '../../lib/internals/clock.mjs';
+import { segmentCount } from '../../lib/internals/segments.mjs';
 import { Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 const OPTIONS = { dedupWindowSeconds: 0, retentionEnabled: true, completedRetentionSeconds: 3600 };
@@ -33,8 +34,9 @@ describe('a step whose message is deleted', () => {
         return json.success || json.reason;
     }
 
-    async function deleteSettled() {
+    async function deleteSettled({ json: { queue }, messages }) {
         for (const hours of [3, 1]) await passHours(c.instance, hours);
+        assert.ok(await segmentCount(c.instance, queue) < messages.length, 'retention has deleted messages');
     }
 
     for (const [what, ids, offsets] of [
@@ -54,7 +56,7 @@ describe('a step whose message is deleted', () => {
             };
             assert.deepEqual(await steps(), offsets.map(() => true));
             assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
-            await deleteSettled();
+            await deleteSettled(batch);
             assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
         });
     }
@@ -70,16 +72,16 @@ describe('a step whose message is deleted', () => {
             assert.equal(await step(batch, 'a', 0), true);
             await new Batch(host.queen, batch.json).ack(marks);
             assert.equal(await step(batch, 'b', 2), true);
-            await deleteSettled();
+            await deleteSettled(batch);
             assert.deepEqual([await step(batch, 'a', 0), await step(batch, 'a', 1)], ['ack_rejected', true]);
         });
     }
 
-    it('goes by its id if its offset lies outside the lease', async () => {
-        for (const offset of [0, 99]) {
-            const batch = await lease('abc', { settled: 1 });
-            assert.deepEqual([await step(batch, 'c', 3), await step(batch, 'b', 2)], [true, true]);
-            await deleteSettled();
+    it('goes by its id if its offset is outside the lease, or that of another passed message', async () => {
+        for (const offset of [0, 99, 2]) {
+            const batch = await lease('abcd', { settled: 1 });
+            assert.deepEqual([await step(batch, 'd', 4), await step(batch, 'c', 3)], [true, true]);
+            await deleteSettled(batch);
             assert.deepEqual([await step(batch, 'a', offset), await step(batch, 'a', offset)], [true, 'ack_rejected']);
         }
     });
