@@ -171,8 +171,12 @@ static struct candidates plan_candidates(struct pop_call *call)
         bool outranked = found.ready > 0 && call->request->kind == POP_OF_LIST;
         if (turn.answer == BOARD_EMPTY) {
             pop_attempt_note_empty(call, entry->key, turn.again_ms, turn.blocked);
-            if (turn.sure || outranked)
+            if (turn.sure)
                 continue;
+            if (outranked) { /* its refresh wakes only a long poll */
+                attempt->recheck.work_left |= !call->request->wait;
+                continue;
+            }
             found.unsure++;
         } else if (outranked && turn.known) {
             attempt->recheck.work_left = true;
