@@ -7,6 +7,8 @@
 --             p_errors   the error texts of the nacks, by token; under "", the one for a nack without its own.
 --                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
 --                        "offsets" has those of the items (ack_given_v1).
+--             p_of_transaction  the caller refuses a repeat with a no-op, so a repeat is not given
+--                        the doubts of its first call again
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]
@@ -29,7 +31,8 @@
 --             after it those of log_renew_acked_v1
 create or replace function queen.log_ack_by_hash_v1(p_partition_id uuid, p_group text, p_worker text,
                                                     p_hashes bytea[], p_statuses text[],
-                                                    p_restores boolean default false, p_errors jsonb default null)
+                                                    p_restores boolean default false, p_errors jsonb default null,
+                                                    p_of_transaction boolean default false)
 returns jsonb
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -101,9 +104,9 @@ begin
         -- attempt_offset may be that of a later delivery. The ids that were in doubt
         -- decide only where these two signals left the cursor.
         v_row.attempt_offset := case
-            when v_row.released_signal in ('failed', 'retry')
-                then coalesce(v_row.released_start, v_row.attempt_offset)
-            else v_row.released_from
+            when (v_row.released_signal in ('failed', 'retry')) is not true then v_row.released_from
+            when p_of_transaction then v_row.attempt_offset
+            else coalesce(v_row.released_start, v_row.attempt_offset)
         end;
     end if;
 

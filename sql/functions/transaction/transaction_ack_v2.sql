@@ -28,7 +28,7 @@ begin
             from unnest(string_to_array(p_ack.statuses, null)) with ordinality as s (letter, n)
             order by s.n
         ),
-        p_restores, p_ack.errors);
+        p_restores, p_ack.errors, p_of_transaction => true);
     if v_answer ? 'gaps' then
         return v_answer;
     end if;

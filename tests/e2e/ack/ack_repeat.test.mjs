@@ -107,18 +107,20 @@ describe('ack repeat', { concurrency: 8 }, () => {
         assert.deepEqual(await ackMixed(batch, marks), first);
     });
 
-    it('holds for a transaction that sets a message aside, and acks an id that recurs', async () => {
-        const queue = unique(), ids = ['a', 'b', 'a', 'c'];
-        await c.queen.configure(queue, { dedupWindowSeconds: 0, retryMode: 'later' });
-        for (const id of ids) await c.queen.push(queue, [id]);
-        const batch = await c.queen.take(queue, ids), { partitionId, leaseId } = batch;
-        await batch.ack([['a', 'completed']]);
-        const operations = [['a', 'completed'], ['c', 'failed']].map(([transactionId, status]) => ({ type: 'ack', transactionId, partitionId, status }));
-        for (const turn of ['first', 'repeat']) {
-            const { json } = await c.queen.post('/api/v1/transaction', { operations, requiredLeases: [leaseId] });
-            assert.equal(json.success, true, turn);
-        }
-    });
+    for (const retryMode of ['later', undefined]) {
+        it(`holds for a transaction that nacks, and acks an id that recurs: retries ${retryMode ?? 'in order'}`, async () => {
+            const queue = unique(), ids = ['a', 'b', 'c', 'a'];
+            await c.queen.configure(queue, { dedupWindowSeconds: 0, retryMode });
+            for (const id of ids) await c.queen.push(queue, [id]);
+            const batch = await c.queen.take(queue, ids), { partitionId, leaseId } = batch;
+            await batch.ack([['a', 'completed']]);
+            const operations = [['b', 'failed'], ['a', 'completed']].map(([transactionId, status]) => ({ type: 'ack', transactionId, partitionId, status }));
+            const commits = async () => (await c.queen.post('/api/v1/transaction', { operations, requiredLeases: [leaseId] })).json.success;
+            assert.equal(await commits(), true);
+            if (!retryMode) await c.queen.take(queue, ids.slice(1));
+            assert.equal(await commits(), true);
+        });
+    }
 
     it('holds after a partial ack, too', async () => {
         const { queue, batch } = await leased(['a', 'b', 'c']);

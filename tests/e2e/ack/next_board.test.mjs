@@ -1,4 +1,4 @@
-// An ack's next finds the work that its own host has released, although the ready board is wrong about an earlier queue.
+// A pop of a list that cannot wait finds the work that its own host has released, although the ready board is wrong about an earlier queue.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { jobQueue } from '../../lib/jobs.mjs';
@@ -7,7 +7,12 @@ import { ackNext, idsOf, orderedQueue } from '../../lib/next.mjs';
 import { useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
-describe('next behind a queue that only seems to have work', () => {
+const POPS = {
+    "an ack's next": async (queen, queues, leased) => (await ackNext(queen, leased.json, { queues: entries(queues), batch: 1 })).json.next,
+    'a poll without time': async (queen, queues) => (await popList(queen, queues, { wait: true, timeout: 0 })).json,
+};
+
+for (const [way, pop] of Object.entries(POPS)) describe(`${way} behind a queue that only seems to have work`, () => {
     const c = useQueen({ workers: 1, env: { QUEEN_FALLBACK_POLL_MS: '60000' } });
 
     for (const [kind, makeQueue] of [['an ordered queue', orderedQueue], ['a job queue', jobQueue]]) {
@@ -25,8 +30,7 @@ describe('next behind a queue that only seems to have work', () => {
             const seek = await c.queen.post(`/api/v1/consumer-groups/${done.json.consumerGroup}/queues/${second}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
             assert.equal(seek.status, 200, seek.text);
 
-            const { json } = await ackNext(c.queen, leased.json, { queues: entries(queues), batch: 1 });
-            assert.deepEqual(json.next && idsOf(json.next), ['again']);
+            assert.deepEqual(idsOf(await pop(c.queen, queues, leased)), ['again']);
         });
     }
 });

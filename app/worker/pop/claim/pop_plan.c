@@ -51,13 +51,18 @@ static void plan_note_checked(const struct pop_call *call)
         pop_wake_checked(call->wait.set);
 }
 
+/* Whether the call has no time to wait for a refresh to wake it. */
+static bool plan_is_late(const struct pop_call *call)
+{
+    return !call->request->wait || loop_now_ms(call->w->loop) >= call->wait.claim_until_ms;
+}
+
 /* The board knows of no work. sure: its knowledge is fresh. Otherwise a refresh will wake a long
  * poll, but a call that has no time for that must let SQL search. */
 static struct pop_plan plan_no_work(const struct pop_call *call, bool sure)
 {
     const struct pop_request *request = call->request;
-    bool late = !request->wait || loop_now_ms(call->w->loop) >= call->wait.claim_until_ms;
-    if (!request->trusts_board || (late && !(sure && request->kind == POP_OF_LIST)))
+    if (!request->trusts_board || (plan_is_late(call) && !(sure && request->kind == POP_OF_LIST)))
         return plan_step(POP_SEARCH_ALL);
     plan_note_checked(call);
     return (struct pop_plan){.action = PLAN_EMPTY};
@@ -173,8 +178,8 @@ static struct candidates plan_candidates(struct pop_call *call)
             pop_attempt_note_empty(call, entry->key, turn.again_ms, turn.blocked);
             if (turn.sure)
                 continue;
-            if (outranked) { /* its refresh wakes only a long poll */
-                attempt->recheck.work_left |= !call->request->wait;
+            if (outranked) {
+                attempt->recheck.work_left |= plan_is_late(call);
                 continue;
             }
             found.unsure++;
