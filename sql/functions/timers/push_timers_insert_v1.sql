@@ -14,6 +14,13 @@ returns uuid[]
 language plpgsql
 as $$
 declare
+    c_job_queues constant text[] := case
+        when not p_are_jobs then array(
+            select named.queue
+            from (select distinct (unnest(p_pushes)).queue offset 0) as named
+            where queen.queue_spread_v1(named.queue) < 0
+        )
+    end;
     v_inserted uuid[];
 begin
     with inserted as (
@@ -27,7 +34,7 @@ begin
                    p.partition,
                    case when p_receipt_by_key then p.key else convert_from(p.txn, 'UTF8') end),
                p.undelayed, nullif(p.flow is not null, false),
-               nullif(p_are_jobs or queen.queue_spread_v1(p.queue) < 0, false)
+               nullif(p_are_jobs or p.queue = any (c_job_queues), false)
         -- as a table, unnest would copy large payloads to a file
         from (select unnest(p_pushes) as push) as u
         cross join lateral (select (u.push).*) as p

@@ -117,12 +117,19 @@ describe('the requests of a task', () => {
     });
 
     describe('whose commit follows the deletion of their queue', () => {
-        before(() => gateCommits(c.instance));
+        const ordered = unique();
+        const delayIn = (...queues) => c.queen.post('/api/v1/push', { items: queues.map((queue) => ({ queue, payload: 1, delaySeconds: 0.1 })) });
+        before(async () => {
+            await delayIn(ordered);
+            await c.queen.pop(ordered, { wait: true });
+            await gateCommits(c.instance);
+        });
 
         // No push has a transactionId, with which it would lock its partition.
         for (const [what, write] of Object.entries({
             'a flow job': (queue) => push(queue, { flow: { key: unique(), concurrency: 1 } }),
             'a delayed job': (queue) => push(queue, { delaySeconds: 0.1 }),
+            'a delayed job beside an ordered message': (queue) => delayIn(queue, ordered),
             'a timer': (queue) => send('POST', 'timers', [{ op: 'schedule', queue, timerKey: 'a', txn: 'a', delayMs: 100, payload: btoa('1') }]),
         })) {
             it(`create a job queue for ${what}`, async () => {
