@@ -7,8 +7,8 @@
 --             p_errors   the error texts of the nacks, by token; under "", the one for a nack without its own.
 --                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
 --                        "offsets" has those of the items (ack_given_v1).
---             p_of_transaction  the caller refuses a repeat with a no-op, so a repeat is not given
---                        the doubts of its first call again
+--             p_of_transaction  a repeat ignores released_start. That could turn an item into a
+--                        no-op, and a transaction refuses a repeat that has one.
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]
@@ -101,8 +101,8 @@ begin
             return queen.ack_refusal_v1('invalid or expired lease', p_partition_id, p_group, p_worker);
         end if;
         v_cursor := v_row.released_from - 1;
-        -- attempt_offset may be that of a later delivery. The ids that were in doubt
-        -- decide only where these two signals left the cursor.
+        -- attempt_offset may belong to a later delivery by now. The batch's own start matters
+        -- only after failed or retry, where a recurring id can change how far the cursor moved.
         v_row.attempt_offset := case
             when (v_row.released_signal in ('failed', 'retry')) is not true then v_row.released_from
             when p_of_transaction then v_row.attempt_offset

@@ -20,8 +20,7 @@
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
 --             Pushes that follow each other in that order are stored as one batch, which ends before a key repeats.
--- Tables:     log_timers (read, insert, update, delete), outbox, queues,
---             system_state (read),
+-- Tables:     log_timers (read, insert, update, delete), outbox, queues, system_state (read),
 --             those of log_timers_push_v1 and retry_timer_change_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],

@@ -76,16 +76,8 @@ begin
         ), taken as (
             delete from queen.log_timers t where t.ctid = any (array(select d.place from few d))
             returning t.queue, t.timer_key,
-                      case
-                          -- The deletion of its queue has missed this job's uncommitted timer.
-                          when t.is_job and t.partition = 'Default' and (
-                                  select true
-                                  from queen.queues q
-                                  where q.name = t.queue collate "default"
-                              ) is null
-                              then queen.job_partition_name_v1()
-                          else queen.spread_partition_v1(t.queue, t.partition, t.hash)
-                      end as partition,
+                      queen.spread_partition_v1(t.queue, t.partition, t.hash, t.is_job)
+                          as partition,
                       t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
                       t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow,
                       t.reopens is true as reopens, case when t.reopens then t end as timer
