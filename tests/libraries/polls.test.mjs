@@ -8,7 +8,7 @@ import { Polls } from '../../app/clients/node/worker/polls.mjs';
 import { changes } from '../../app/clients/node/worker/process_state.mjs';
 
 /** Polls for twelve slots, after an answer from each of the `delivering` queues. */
-async function pollsAfter(t, delivering) {
+async function pollsAfter(t, delivering, heartbeat = { endsPolls: true, workerId: 'w' }) {
     const rig = { now: 0, open: [], warnings: [], isStopping: false };
     t.mock.method(performance, 'now', () => rig.now);
     const sources = [...'abcdef'].map((queue) => ({ queue, priority: 0, limit: 12, isReady: true }));
@@ -17,7 +17,7 @@ async function pollsAfter(t, delivering) {
     });
     new Polls({
         broker: { request, pause() {}, warn: (text) => rig.warnings.push(text) },
-        heartbeat: { endsPolls: true, workerId: 'w' },
+        heartbeat,
         localQueue: new LocalQueue(sources, 12),
         concurrency: 12,
         queueCount: sources.length,
@@ -40,6 +40,25 @@ const openPolls = (rig) => rig.open.map(({ text }) => text);
 
 it('keeps one long poll while one queue delivers', async (t) => {
     assert.deepEqual(openPolls(await pollsAfter(t, 'aaaaaa')), ['12 slots, 30000 ms']);
+});
+
+it('follows its probe with the long poll, also if the first heartbeat is answered later', async (t) => {
+    const heartbeat = { workerId: 'w' };
+    const rig = await pollsAfter(t, 'a', heartbeat);
+    assert.deepEqual(openPolls(rig), []);
+
+    heartbeat.endsPolls = true;
+    changes.notify();
+    await nextTurn();
+    assert.deepEqual(openPolls(rig), ['12 slots, 30000 ms']);
+});
+
+it('polls after two seconds without an answer to the first heartbeat', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const rig = await pollsAfter(t, 'a', { workerId: 'w' });
+    t.mock.timers.tick(2000);
+    await nextTurn();
+    assert.deepEqual(openPolls(rig), ['12 slots, 2000 ms']);
 });
 
 it('divides the slots among four polls while many queues deliver, and no longer', async (t) => {

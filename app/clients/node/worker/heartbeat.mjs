@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { QueenError } from '../errors.mjs';
+import { changes } from './process_state.mjs';
 
 const CHECK_SECONDS = 2;
 const INTERVAL_SECONDS = 10; // The longest time between heartbeats.
@@ -124,5 +125,6 @@ export class Heartbeat {
             this.endsPolls = false;
         }
         this.#request = undefined;
+        changes.notify();
     }
 }

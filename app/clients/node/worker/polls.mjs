@@ -22,6 +22,8 @@ const SHORT_POLL_MS = 1;
 const PARTIAL_POLL_MS = 250;
 /** The wait of a poll that no heartbeat can end, because a stop must then wait it out. */
 const UNENDABLE_POLL_MS = 2000;
+/** How long a probe waits for the first heartbeat, whose answer decides the next poll's wait. */
+const FIRST_HEARTBEAT_MS = 2000;
 /** The least time for an empty poll, which a broker in maintenance answers at once. */
 const EMPTY_POLL_MS = 500;
 /** A long poll that breaks after this time may only have been idle too long for a balancer. */
@@ -127,9 +129,13 @@ export class Polls {
     }
 
     #longestWaitMs() {
-        const { endsPolls } = this.#parts.heartbeat;
-        if (endsPolls === undefined) return PARTIAL_POLL_MS;
-        return endsPolls ? POLL_SECONDS * 1000 : UNENDABLE_POLL_MS;
+        return this.#parts.heartbeat.endsPolls ? POLL_SECONDS * 1000 : UNENDABLE_POLL_MS;
+    }
+
+    async #awaitFirstHeartbeat() {
+        const { heartbeat, isStopping } = this.#parts;
+        const ended = changes.until(() => heartbeat.endsPolls !== undefined || isStopping());
+        await atMost(FIRST_HEARTBEAT_MS, ended);
     }
 
     /** @param {number} now */
@@ -151,6 +157,7 @@ export class Polls {
         const isLong = !isProbe && !suspects.current;
         try {
             const gotJobs = await this.#poll(reservation, isLong ? waitMs : SHORT_POLL_MS);
+            if (isProbe) await this.#awaitFirstHeartbeat();
             this.#probing = false;
             // An empty probe does not end the backoff: a gateway may refuse only long polls.
             if (isProbe && !gotJobs) return;

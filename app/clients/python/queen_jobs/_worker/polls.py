@@ -25,6 +25,8 @@ SHORT_POLL_SECONDS = 0.001
 PARTIAL_POLL_SECONDS = 0.25
 # The wait of a poll that no heartbeat can end, because a stop must then wait it out.
 UNENDABLE_POLL_SECONDS = 2
+# How long a probe waits for the first heartbeat, whose answer decides the next poll's wait.
+FIRST_HEARTBEAT_SECONDS = 2
 # The least time for an empty poll, which a broker in maintenance answers at once.
 EMPTY_POLL_SECONDS = 0.5
 # A long poll that breaks after this time may only have been idle too long for a balancer.
@@ -125,9 +127,11 @@ class Polls:
         self._state.notify()
 
     def _longest_wait_seconds(self) -> float:
-        if self._heartbeat.ends_polls is None:
-            return PARTIAL_POLL_SECONDS
         return POLL_SECONDS if self._heartbeat.ends_polls else UNENDABLE_POLL_SECONDS
+
+    async def _await_first_heartbeat(self) -> None:
+        deadline = time.monotonic() + FIRST_HEARTBEAT_SECONDS
+        await self._state.until(lambda: self._heartbeat.ends_polls is not None, deadline)
 
     def _wanted_polls(self, now: float) -> int:
         if self._probing or self._is_limited:
@@ -154,6 +158,8 @@ class Polls:
             was_idle = is_long and time.monotonic() - start >= CUT_POLL_SECONDS
             await self._recover(error, was_idle)
             return
+        if is_probe:
+            await self._await_first_heartbeat()
         self._probing = False
         if is_probe and not got_jobs:
             return  # This does not end the backoff: a gateway may refuse only long polls.

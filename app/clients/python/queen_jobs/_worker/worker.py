@@ -201,6 +201,7 @@ class Worker:
     def _answer_heartbeat(self, wanted: list[str] | None) -> None:
         if not self._state.is_stopping():
             self._state.spawn(self._preparation.answer_heartbeat(wanted))
+        self._state.notify()
 
     def _describe(self) -> Description:
         prepared = [source for source in self._sources.values() if source.group]
