@@ -41,7 +41,11 @@ as $$
            end as progress,
            slowest.completed_at,
            case when slowest.progress = 'retry' then slowest.due_at end as retry_at,
-           case when slowest.has_failed then slowest.unfinished_in end as unfinished_in,
+           case
+               -- A rewind opens a dead job again, but its dead letter may outlast the message.
+               when slowest.has_failed or (flow.job).unfinished_in is not null
+                   then slowest.unfinished_in
+           end as unfinished_in,
            slowest.replays
     from (
         -- 1. Group the jobs by partition, and read each partition's cursors.
