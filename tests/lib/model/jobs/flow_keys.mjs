@@ -144,7 +144,7 @@ export class FlowKeys {
         if (state === 'dead') return 'dead';
         if (state === 'cancelled' || cursor.rows.dropped.has(offset)) return 'cancelled';
         const wasRewound = cursor.log === cursor.queue.jobs && cursor.rows.history.findLast((entry) => entry.offset === offset)?.outcome === 'completed';
-        if (removedBy === 'skipped' && before === 'open' && wasRewound) return 'completed';
+        if (['skipped', 'cleared'].includes(removedBy) && before === 'open' && wasRewound) return 'completed';
         return ['open', 'dead'].includes(before) ? removedBy ?? 'completed' : before;
     }
 

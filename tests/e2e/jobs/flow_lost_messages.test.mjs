@@ -1,0 +1,62 @@
+// A flow's member that one group has completed, and whose message goes while another group has not.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { flowKey } from '../../lib/flow_key.mjs';
+import { CLOCK_SETTINGS, passHours } from '../../lib/internals/clock.mjs';
+import { useQueen } from '../../lib/queen.mjs';
+
+const c = useQueen({ workers: 1, env: CLOCK_SETTINGS });
+const [G, H] = ['g', 'h'].map((consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' }));
+const REMOVALS = {
+    'a clear': async ({ queue }) => assert.equal((await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`)).status, 200),
+    'the age limit': () => passHours(c.instance, 2, false),
+};
+
+/* The group g has completed the job "a", and h has ended it with this status, if any. */
+async function deliveredToBoth(jobHistory, status) {
+    const flow = await flowKey(c.queen, { jobHistory, maxWaitTimeSeconds: 3600 });
+    await flow.push('a');
+    const [ofG, ofH] = [await flow.take('a', G), await flow.take('a', H)];
+    await flow.ack(ofG);
+    if (status) await flow.ack(ofH, status);
+    return Object.assign(flow, { ofH });
+}
+
+async function rewind({ queue }, group) {
+    const answer = await c.queen.post(`/api/v1/consumer-groups/${group}/queues/${queue}/seek`, { timestamp: new Date(0) });
+    assert.equal(answer.json.success, true, answer.text);
+}
+
+describe('a job that a group has completed, and was to get again', () => {
+    // The age limit takes the job's history too.
+    for (const [removal, states] of [['a clear', {}], ['the age limit', { a: 'failed' }]]) {
+        it(`has ${states.a ?? 'completed'} after ${removal}`, async () => {
+            const flow = await deliveredToBoth(true);
+            await rewind(flow, 'g');
+            await flow.ack(flow.ofH);
+            await flow.is({ a: 'open' });
+            await REMOVALS[removal](flow);
+            await flow.is(states);
+        });
+    }
+});
+
+describe('a job that is dead in a group that was to get it again', () => {
+    for (const [removal, remove] of Object.entries(REMOVALS)) {
+        for (const jobHistory of [true, false]) {
+            it(`completes with a replay after ${removal}, ${jobHistory ? 'with' : 'without'} a history`, async () => {
+                const flow = await deliveredToBoth(jobHistory, 'dlq');
+                await flow.is({ a: 'failed' });
+                await rewind(flow, 'h');
+                await flow.is({ a: 'open' });
+                await remove(flow);
+                await flow.is({ a: 'failed' });
+
+                await c.queen.post('/api/v1/dlq/replay', { queue: flow.queue, consumerGroup: 'h', onlyFailedGroup: true });
+                const { messages: [replay] } = (await c.queen.pop(flow.queue, H)).json;
+                await flow.ack(replay);
+                await flow.is({});
+            });
+        }
+    }
+});
