@@ -14,15 +14,16 @@ returns uuid[]
 language plpgsql
 as $$
 declare
-    c_job_queues constant text[] := case
-        when not p_are_jobs then array(
+    v_job_queues text[];
+    v_inserted uuid[];
+begin
+    if not p_are_jobs then
+        v_job_queues := array(
             select named.queue
             from (select distinct (unnest(p_pushes)).queue offset 0) as named
             where queen.queue_spread_v1(named.queue) < 0
-        )
-    end;
-    v_inserted uuid[];
-begin
+        );
+    end if;
     with inserted as (
         insert into queen.log_timers as t (
             queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
@@ -34,7 +35,7 @@ begin
                    p.partition,
                    case when p_receipt_by_key then p.key else convert_from(p.txn, 'UTF8') end),
                p.undelayed, nullif(p.flow is not null, false),
-               nullif(p_are_jobs or p.queue = any (c_job_queues), false)
+               nullif(p_are_jobs or p.queue = any (v_job_queues), false)
         -- as a table, unnest would copy large payloads to a file
         from (select unnest(p_pushes) as push) as u
         cross join lateral (select (u.push).*) as p
