@@ -39,6 +39,16 @@ describe('a job that a group has completed, and was to get again', () => {
             await flow.is(states);
         });
     }
+
+    it('has failed after a cancel, until a clear removes that', async () => {
+        const flow = await deliveredToBoth(true);
+        await rewind(flow, 'g');
+        assert.equal((await c.queen.post(`/api/v1/jobs/${flow.queue}/a/cancel`, { consumerGroup: 'g' })).json.changed, true);
+        await flow.ack(flow.ofH);
+        await flow.is({ a: 'failed' });
+        await REMOVALS['a clear'](flow);
+        await flow.is({});
+    });
 });
 
 describe('a job that is dead in a group that was to get it again', () => {

@@ -6,6 +6,8 @@ const inOrder = (a, b) => a.turnAt - b.turnAt || a.pushed - b.pushed;
 const hasOnlyKey = ({ flow }) => !flow.concurrency && !flow.after;
 const hasFixedTurn = ({ flow, inheritsTurn }) => inheritsTurn || (flow.strict && flow.after);
 const SHORTEST_CANCEL_RECORD = 900;
+// The outcomes of which a removal leaves no trace, so that a completion before a rewind decides.
+const LEFT_TO_HISTORY = { skipped: ['open'], cleared: ['open', 'cancelled'] };
 
 export class FlowKeys {
     /* {id, body, flow, state, dueAt, turnAt, pushed, endedAt, coolsUntil}. A released one has its log and offset, and `outcomes` by cursor.
@@ -144,7 +146,7 @@ export class FlowKeys {
         if (state === 'dead') return 'dead';
         if (state === 'cancelled' || cursor.rows.dropped.has(offset)) return 'cancelled';
         const wasRewound = cursor.log === cursor.queue.jobs && cursor.rows.history.findLast((entry) => entry.offset === offset)?.outcome === 'completed';
-        if (['skipped', 'cleared'].includes(removedBy) && before === 'open' && wasRewound) return 'completed';
+        if (wasRewound && LEFT_TO_HISTORY[removedBy]?.includes(before)) return 'completed';
         return ['open', 'dead'].includes(before) ? removedBy ?? 'completed' : before;
     }
 
