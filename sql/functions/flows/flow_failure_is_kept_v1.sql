@@ -17,7 +17,16 @@ begin
     if p_job.cools_until > p_now or exists (select from queen.flow_job_letters_v1(p_job)) then
         return true;
     elsif p_job.replaced then
-        return false;
+        -- A replay for one group learns from this row what the others have done until its release.
+        return exists (
+            select
+            from queen.flow_jobs replay
+            where replay.replayed_for = any (p_job.unfinished_in)
+              and replay.replay_offset = p_job."offset"
+              and replay.partition_id is null
+              and replay.replay_partition_id = p_job.partition_id
+              and (replay.state in ('held', 'open')) is true
+        );
     elsif v_queue.id is null and p_job.ended_at > p_now - interval '1 day' then
         return true;
     elsif not (v_queue.retention_enabled and v_queue.completed_retention_seconds > 0)

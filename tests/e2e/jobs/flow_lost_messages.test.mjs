@@ -70,3 +70,22 @@ describe('a job that is dead in a group that was to get it again', () => {
         }
     }
 });
+
+describe('a strict job whose replay is held', () => {
+    for (const jobHistory of [true, false]) {
+        it(`remembers that another group has completed it meanwhile, ${jobHistory ? 'with' : 'without'} a history`, async () => {
+            const flow = await flowKey(c.queen, { jobHistory, maxWaitTimeSeconds: 3600 });
+            await flow.push('ab', { concurrency: 1, strict: true });
+            const [ofG, ofH] = [await flow.take('a', G), await flow.take('a', H)];
+            await flow.ack(ofH, 'dlq');
+            assert.equal((await c.queen.post(`/api/v1/jobs/${flow.queue}/a/run`, { consumerGroup: 'h' })).status, 200);
+            await flow.ack(ofG);
+            await flow.take('b', G);
+            await flow.is({ a: 'held', b: 'open' });
+
+            await REMOVALS['the age limit']();
+            await flow.ack(await flow.take('a', H));
+            await flow.is({ b: 'failed' });
+        });
+    }
+});

@@ -66,7 +66,7 @@ export class JobQueueModel extends QueueModel {
 
     /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. outcome: of the jobs of flows that it passes. */
     seek(cursors, targetOf, outcome = 'skipped') {
-        // In another group too: the failed job opens again only as long as a cooldown or a dead letter keeps its row.
+        // In another group too: the model does not open the replaced job again.
         if (this.keys.held.some(({ replay }) => cursors.some(({ log }) => log === replay?.cursor.log))) throw new Unspecified('a seek while a replay is held');
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
