@@ -40,6 +40,24 @@ describe('a job that a group has completed, and was to get again', () => {
         });
     }
 
+    for (const [removal, remove] of Object.entries(REMOVALS)) {
+        it(`stays completed after ${removal} if all groups had completed it`, async () => {
+            const flow = await deliveredToBoth(false, 'completed');
+            await flow.is({});
+            await rewind(flow, 'g');
+            await remove(flow);
+            await flow.is({});
+        });
+    }
+
+    it('has failed after a clear without a history', async () => {
+        const flow = await deliveredToBoth(false);
+        await rewind(flow, 'g');
+        await flow.ack(flow.ofH);
+        await REMOVALS['a clear'](flow);
+        await flow.is({ a: 'failed' });
+    });
+
     it('has failed after a cancel, until a clear removes that', async () => {
         const flow = await deliveredToBoth(true);
         await rewind(flow, 'g');
@@ -72,20 +90,38 @@ describe('a job that is dead in a group that was to get it again', () => {
 });
 
 describe('a strict job whose replay is held', () => {
-    for (const jobHistory of [true, false]) {
-        it(`remembers that another group has completed it meanwhile, ${jobHistory ? 'with' : 'without'} a history`, async () => {
-            const flow = await flowKey(c.queen, { jobHistory, maxWaitTimeSeconds: 3600 });
-            await flow.push('ab', { concurrency: 1, strict: true });
-            const [ofG, ofH] = [await flow.take('a', G), await flow.take('a', H)];
-            await flow.ack(ofH, 'dlq');
-            assert.equal((await c.queen.post(`/api/v1/jobs/${flow.queue}/a/run`, { consumerGroup: 'h' })).status, 200);
-            await flow.ack(ofG);
-            await flow.take('b', G);
-            await flow.is({ a: 'held', b: 'open' });
+    /* The group g has completed the job "a" since h asked for its replay, which waits for "b". */
+    async function heldReplay(jobHistory) {
+        const flow = await flowKey(c.queen, { jobHistory, maxWaitTimeSeconds: 3600 });
+        await flow.push('ab', { concurrency: 1, strict: true });
+        const [ofG, ofH] = [await flow.take('a', G), await flow.take('a', H)];
+        await flow.ack(ofH, 'dlq');
+        assert.equal((await c.queen.post(`/api/v1/jobs/${flow.queue}/a/run`, { consumerGroup: 'h' })).status, 200);
+        await flow.ack(ofG);
+        const next = await flow.take('b', G);
+        await flow.is({ a: 'held', b: 'open' });
+        return Object.assign(flow, { next });
+    }
 
+    for (const jobHistory of [true, false]) {
+        const history = `${jobHistory ? 'with' : 'without'} a history`;
+
+        it(`remembers that another group has completed it meanwhile, ${history}`, async () => {
+            const flow = await heldReplay(jobHistory);
             await REMOVALS['the age limit']();
             await flow.ack(await flow.take('a', H));
             await flow.is({ b: 'failed' });
+        });
+
+        it(`completes after another group was rewound to it, ${history}`, async () => {
+            const flow = await heldReplay(jobHistory);
+            await flow.ack(flow.next);
+            await rewind(flow, 'g');
+            await flow.ack(await flow.take('a', G));
+            await flow.ack(await flow.take('b', G));
+            await flow.ack(await flow.take('b', H));
+            await flow.ack(await flow.take('a', H));
+            await flow.is({});
         });
     }
 });
