@@ -72,8 +72,8 @@ describe('paths to the database', { concurrency: true }, () => {
         await newDatabase('tls');
         const queen = await startBroker(t, `host=tls.test port=${pooler.port} user=queen dbname=tls sslmode=verify-full sslrootcert=${file('crt')}`, mockResolver('tls', '127.0.0.1'));
         for (let count = 2; count <= 13; count++) {
-            // libpq's buffer only grows, so each size needs a new connection.
-            await endSessions('tls', "application_name = 'queen-pop'");
+            // libpq's buffer only grows, so each size needs a new connection. A pop on the old one would get 503, so wait for its end.
+            await server.psql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where datname = 'tls' and application_name = 'queen-pop'");
             for (const queue of [`a${count}`, `b${count}`]) {
                 const bytes = queue[0] === 'a' ? 6000 : 6400;
                 for (let i = 0; i < count; i++) assert.equal((await queen.pushItems([{ queue, payload: randomBytes(bytes).toString('base64') }])).status, 201);
