@@ -296,7 +296,8 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_SQS: 'true', QUEEN_ADMIN_CONNECTIONS: '16', QUEEN_REPORT_CONNECTIONS: '10', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_SQS: 'true', QUEEN_ADMIN_CONNECTIONS: '16', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_REPORT_CONNECTIONS: '20', // a slow call of the admin lane moves there
                 QUEEN_ACK_CONNECTIONS: '5', // the worker may take over the flusher's acks, and polls the queue options there
             },
         }));
