@@ -42,6 +42,7 @@ describe('graceful stop of workers', () => {
     it('workers are replaced one after another under load', async (t) => {
         const load = new Load(instance);
         load.start();
+        t.after(() => load.abandon());
         await load.servesAgain(Date.now());
         await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < 4; round++) {

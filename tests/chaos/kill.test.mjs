@@ -25,6 +25,7 @@ describe('kill under load', () => {
     async function scenario(t, rounds, strike) {
         const load = new Load(instance);
         load.start();
+        t.after(() => load.abandon());
         await load.servesAgain(Date.now(), SERVES_AGAIN_MS);
         await until(() => load.didSomething(), 'the load runs');
         for (let round = 0; round < rounds; round++) {
@@ -35,14 +36,15 @@ describe('kill under load', () => {
             const ms = await load.servesAgain(since, SERVES_AGAIN_MS);
             t.diagnostic(`round ${round}: served again after ${ms} ms`);
             await waitGone(struck);
+            await until(complete, () => JSON.stringify(instance.pids()), SERVES_AGAIN_MS);
         }
-        // Whoever was killed is back, not only routed around.
-        const complete = () => {
-            const p = instance.pids();
-            return p.worker.length === 2 && p.flusher.length === 1 && p.keeper.length === 1 && p.postmaster.length === 1 && p.nginx.length >= 2;
-        };
-        await until(complete, () => JSON.stringify(instance.pids()), SERVES_AGAIN_MS);
         t.diagnostic(JSON.stringify(await load.finish()));
+    }
+
+    /* Whoever was killed is back, not only routed around. */
+    function complete() {
+        const p = instance.pids();
+        return p.worker.length === 2 && p.flusher.length === 1 && p.keeper.length === 1 && p.postmaster.length === 1 && p.nginx.length >= 2;
     }
 
     function kill(pids) {

@@ -31,6 +31,7 @@ export class Load {
         this.ackedAt = 0; // start of the last pop whose batch got its 200
         this.producing = true;
         this.consuming = true;
+        this.abandoned = false;
     }
 
     start() {
@@ -59,7 +60,7 @@ export class Load {
     }
 
     async pushUntilStored(items) {
-        for (;;) {
+        while (!this.abandoned) {
             const started = Date.now();
             const answer = await this.client.push(items).catch(() => null);
             if (answer?.status === 201) {
@@ -112,7 +113,7 @@ export class Load {
     async ackUntilKnown(leaseId, messages) {
         const batches = groupBy(messages, (m) => m.partition);
         const items = messages.map((m) => ({ transactionId: m.transactionId, partitionId: m.partitionId, leaseId, status: 'completed' }));
-        for (;;) {
+        while (!this.abandoned) {
             const answer = await this.client.ack(items, GROUP).catch(() => null);
             if (answer?.status === 200) {
                 const results = answer.json();
@@ -165,6 +166,14 @@ export class Load {
         await this.checkStored();
         assert.ok(this.didSomething(), `the load did something: ${JSON.stringify(this.counts)}`);
         return this.counts;
+    }
+
+    /* Ends the load of a test that has failed before finish(). It would otherwise retry for ever. */
+    abandon() {
+        this.producing = false;
+        this.consuming = false;
+        this.abandoned = true;
+        this.client.close();
     }
 
     /* Partitions whose cursor has not reached the end. */
