@@ -15,7 +15,7 @@ BUILD   := build-$(subst $(comma),-,$(SANITIZE))
 CFLAGS  := -O0 -g -fno-omit-frame-pointer -fsanitize=$(SANITIZE) -fno-sanitize-recover=all
 endif
 CPPFLAGS := -D_GNU_SOURCE -Iapp $(if $(PG_INC),-isystem $(PG_INC)) -I$(BUILD)
-ALL_CFLAGS := -std=c17 $(WARN) $(CFLAGS) -pthread -MMD -MP
+ALL_CFLAGS := -std=c23 $(WARN) $(CFLAGS) -pthread -MMD -MP
 ifdef SANITIZE
 # -O0 compiles soonest, but the model of the dedup index runs these files millions of times.
 $(patsubst %,$(BUILD)/%.o,app/shm/dedup app/shm/dedup_tables app/base/table app/log/txn_hash tests/unit/shm/dedup_model_test): ALL_CFLAGS += -O1

@@ -3,7 +3,6 @@
 #define AUTH_CLAIM_H
 
 #include <json-c/json_object.h>
-#include <stdbool.h>
 
 /* When a name can be read in several ways, the state that is listed last counts. */
 enum claim_state {

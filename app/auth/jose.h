@@ -7,7 +7,7 @@
 #include <json-c/json_object.h>
 
 /* Base64url without padding (RFC 7515, section 2). Both append to out. */
-MUST_CHECK bool jose_decode(struct slice text, struct buf *out);
+[[nodiscard]] bool jose_decode(struct slice text, struct buf *out);
 void jose_encode(struct slice bytes, struct buf *out);
 
 /* NULL unless the text is one JSON object. Release the result with json_object_put(). */

@@ -89,9 +89,8 @@ static void jwks_refresh(struct loop_timer *timer)
     }
 }
 
-static void jwks_done(struct loop_io *io, uint32_t events)
+static void jwks_done(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct jwks *jwks = TABLE_OWNER(io, struct jwks, done);
     struct key_set *keys = jwks->config.keys;
     eventfd_t count;

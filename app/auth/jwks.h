@@ -16,8 +16,8 @@ struct jwks_config {
 };
 
 /* Starts the first download. The result lives as long as the process; NULL on failure. */
-MUST_CHECK struct jwks *jwks_start(struct loop *loop, const struct jwks_config *config,
-                                   struct err *err);
+[[nodiscard]] struct jwks *jwks_start(struct loop *loop, const struct jwks_config *config,
+                                      struct err *err);
 
 /* Blocks until the running download has ended and been applied, or the time has passed. */
 void jwks_await(struct jwks *jwks, int timeout_ms);
@@ -26,13 +26,13 @@ enum jwks_reason { JWKS_UNKNOWN_KEY, JWKS_OTHER_KEY, JWKS_REASONS };
 
 /* Asks for a download because no key verifies a token. Each reason starts at most one download in
  * five seconds, so bad signatures cannot delay a new kid. Returns whether one is running. */
-MUST_CHECK bool jwks_demand(struct jwks *jwks, enum jwks_reason reason);
+[[nodiscard]] bool jwks_demand(struct jwks *jwks, enum jwks_reason reason);
 
 /* Whether the last download has succeeded. */
 bool jwks_is_current(const struct jwks *jwks);
 
 /* Appends the answer of JWT_JWKS_URL to the document. Blocks. */
-MUST_CHECK bool jwks_download(const struct settings *settings, struct buf *document,
-                              struct err *err);
+[[nodiscard]] bool jwks_download(const struct settings *settings, struct buf *document,
+                                 struct err *err);
 
 #endif

@@ -20,14 +20,15 @@ struct key_set {
 
 /* Checks the JWT settings and loads their keys; JWT_SECRET comes first. Call key_set_free()
  * whatever the result. */
-MUST_CHECK bool key_set_load(struct key_set *set, const struct settings *settings, struct err *err);
+[[nodiscard]] bool key_set_load(struct key_set *set, const struct settings *settings,
+                                struct err *err);
 
 /* Whether the settings take public keys from JWT_JWKS_URL. */
 bool key_set_uses_jwks(const struct settings *settings);
 
 /* Replaces the JWKS keys with the document's signature keys of supported types. A malformed
  * document changes nothing. */
-MUST_CHECK bool key_set_update(struct key_set *set, struct slice document, struct err *err);
+[[nodiscard]] bool key_set_update(struct key_set *set, struct slice document, struct err *err);
 
 void key_set_free(struct key_set *set);
 

@@ -23,11 +23,11 @@ const struct algorithm *signature_algorithm(struct slice name);
 enum key_type signature_key_type(const EVP_PKEY *key);
 
 /* Appends the HMAC of the text. The algorithm and the key are of type KEY_SECRET. */
-MUST_CHECK bool signature_mac(const struct algorithm *algorithm, EVP_PKEY *key, struct slice text,
-                              struct buf *out);
+[[nodiscard]] bool signature_mac(const struct algorithm *algorithm, EVP_PKEY *key,
+                                 struct slice text, struct buf *out);
 
 /* The key is of the algorithm's type. */
-MUST_CHECK bool signature_verify(const struct algorithm *algorithm, EVP_PKEY *key,
-                                 struct slice text, struct slice signature);
+[[nodiscard]] bool signature_verify(const struct algorithm *algorithm, EVP_PKEY *key,
+                                    struct slice text, struct slice signature);
 
 #endif

@@ -213,9 +213,8 @@ static bool token_read_tenant_id(const struct settings *settings, json_object *v
     return true;
 }
 
-static bool token_may_be_tenant(json_object *value)
+static bool token_may_be_tenant(json_object *)
 {
-    (void)value;
     return true;
 }
 

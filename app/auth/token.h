@@ -39,9 +39,9 @@ struct token {
 
 /* now is in seconds since 1970. out is meaningful only for TOKEN_VALID and points into the arena.
  */
-MUST_CHECK enum token_verdict token_verify(const struct settings *settings,
-                                           const struct key_set *keys, struct slice text,
-                                           double now, struct arena *arena, struct token *out);
+[[nodiscard]] enum token_verdict token_verify(const struct settings *settings,
+                                              const struct key_set *keys, struct slice text,
+                                              double now, struct arena *arena, struct token *out);
 
 /* The error text of the 401 answer. */
 const char *token_verdict_text(enum token_verdict verdict);

@@ -22,8 +22,8 @@ struct token_cache {
 };
 
 /* Copies the caller into the arena. False if the token is unknown or has expired. */
-MUST_CHECK bool token_cache_get(struct token_cache *cache, struct slice text, double now,
-                                struct arena *arena, struct caller *out);
+[[nodiscard]] bool token_cache_get(struct token_cache *cache, struct slice text, double now,
+                                   struct arena *arena, struct caller *out);
 
 /* Adds a token that token_cache_get() did not find. */
 void token_cache_put(struct token_cache *cache, struct slice text, const struct token *token);

@@ -3,6 +3,7 @@
 
 #include "base/err.h"
 
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -10,7 +11,7 @@ enum { ARENA_BLOCK = 4096, ARENA_ALIGN = 16 };
 
 struct arena_block {
     struct arena_block *older;
-    _Alignas(ARENA_ALIGN) char data[];
+    alignas(ARENA_ALIGN) char data[];
 };
 
 void *arena_alloc(struct arena *a, size_t size)
@@ -35,7 +36,7 @@ void *arena_alloc(struct arena *a, size_t size)
 void *arena_zarray(struct arena *a, size_t count, size_t size)
 {
     size_t total;
-    if (__builtin_mul_overflow(count, size, &total))
+    if (ckd_mul(&total, count, size))
         die("arena array of %zu x %zu bytes", count, size);
     void *p = arena_alloc(a, total);
     memset(p, 0, total);

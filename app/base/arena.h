@@ -16,14 +16,12 @@ struct arena {
 };
 
 /* Aligned for any object; zeroed by nobody. */
-void *arena_alloc(struct arena *a, size_t size) __attribute__((malloc, warn_unused_result));
+[[nodiscard, gnu::malloc]] void *arena_alloc(struct arena *a, size_t size);
 /* count * size, checked for overflow, zeroed. */
-void *arena_zarray(struct arena *a, size_t count, size_t size)
-    __attribute__((malloc, warn_unused_result));
+[[nodiscard, gnu::malloc]] void *arena_zarray(struct arena *a, size_t count, size_t size);
 /* Returns the array, or a larger copy, with room for a zeroed element after its `count`. The array
  * must come from this function, unless count is 0. */
-void *arena_grow(struct arena *a, void *array, size_t count, size_t size)
-    __attribute__((warn_unused_result));
+[[nodiscard]] void *arena_grow(struct arena *a, void *array, size_t count, size_t size);
 struct slice arena_copy(struct arena *a, struct slice s);
 /* NUL-terminated copy, for C interfaces; s must hold no NUL. */
 char *arena_cstr(struct arena *a, struct slice s);

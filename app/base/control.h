@@ -17,8 +17,8 @@
 #define READY_SOCKET "ready.sock"
 enum { CONTROL_DONE = 0, CONTROL_FAILED = 1 };
 
-MUST_CHECK static inline bool control_address(const char *run_dir, const char *file,
-                                              struct sockaddr_un *out, struct err *err)
+[[nodiscard]] static inline bool control_address(const char *run_dir, const char *file,
+                                                 struct sockaddr_un *out, struct err *err)
 {
     *out = (struct sockaddr_un){.sun_family = AF_UNIX};
     int n = snprintf(out->sun_path, sizeof out->sun_path, "%s/%s", run_dir, file);

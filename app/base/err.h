@@ -1,15 +1,13 @@
 /* Errors: one text fit for an operator, filled by the function that failed.
  *
  * A function that can fail returns bool (true = done) or a small enum, is marked
- * MUST_CHECK, and fills the struct err it was given. The error is logged once,
+ * [[nodiscard]], and fills the struct err it was given. The error is logged once,
  * where it is handled. An err never holds a secret (passwords, tokens, payloads). */
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
-#define MUST_CHECK             __attribute__((warn_unused_result))
 #define PRINTF_LIKE(fmt, args) __attribute__((format(printf, fmt, args)))
 
 struct err {
@@ -26,11 +24,11 @@ bool err_prefix(struct err *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* The process cannot go on (out of memory, broken invariant): logs and aborts.
  * Every process may die at any moment without loss (design, section 1), so
  * out-of-memory is handled by dying, not by half-finished error paths. */
-_Noreturn void die(const char *fmt, ...) PRINTF_LIKE(1, 2);
+[[noreturn]] void die(const char *fmt, ...) PRINTF_LIKE(1, 2);
 
 /* malloc family that dies instead of returning NULL. Release with free(). */
-void *mem_alloc(size_t size) __attribute__((malloc));
-void *mem_zalloc(size_t size) __attribute__((malloc));
-void *mem_realloc(void *old, size_t size) MUST_CHECK;
+[[gnu::malloc]] void *mem_alloc(size_t size);
+[[gnu::malloc]] void *mem_zalloc(size_t size);
+[[nodiscard]] void *mem_realloc(void *old, size_t size);
 
 #endif

@@ -21,16 +21,16 @@ enum logger_level { LOGGER_ERROR, LOGGER_WARN, LOGGER_INFO, LOGGER_DEBUG };
 void logger_init(const char *program, enum logger_level level);
 
 /* Sets the level by its name: error, warn, info, debug. */
-MUST_CHECK bool logger_set_level(const char *name, struct err *err);
+[[nodiscard]] bool logger_set_level(const char *name, struct err *err);
 
 struct settings;
 
 /* For services: settings_load(), then applies the log's output, format and level. The output is
  * opened even if another setting is wrong, so that the caller can log the error. */
-MUST_CHECK bool logger_load_settings(struct settings *settings, struct err *err);
+[[nodiscard]] bool logger_load_settings(struct settings *settings, struct err *err);
 
 /* The second half of that, for a caller that has loaded the settings itself. */
-MUST_CHECK bool logger_configure(const struct settings *settings, struct err *err);
+[[nodiscard]] bool logger_configure(const struct settings *settings, struct err *err);
 
 void logger_error(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void logger_warn(const char *target, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -64,7 +64,7 @@ struct logger_ticket {
 };
 
 /* True if the level and the rate limit of this target and kind let the line through. */
-MUST_CHECK bool logger_admit(struct logger_ticket *ticket, const char *kind);
+[[nodiscard]] bool logger_admit(struct logger_ticket *ticket, const char *kind);
 /* Writes an admitted line, at any later time. */
 void logger_redeem(const struct logger_ticket *ticket, const struct logger_field *fields,
                    size_t field_count);

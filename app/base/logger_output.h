@@ -6,7 +6,7 @@
 
 /* Selects the output that QUEEN_LOG_OUTPUT names. Call it before any thread starts. run_dir is
  * remembered even if the call fails, so that the failure itself can be logged. */
-MUST_CHECK bool logger_output_open(const char *output, const char *run_dir, struct err *err);
+[[nodiscard]] bool logger_output_open(const char *output, const char *run_dir, struct err *err);
 
 /* Writes to the first of these that takes the line: the selected output, stderr unless it is
  * /dev/null, queen.log in the run directory, syslog. */

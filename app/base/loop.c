@@ -194,10 +194,9 @@ static int loop_wait_ms(const struct loop *loop)
 enum { ROUND_NONE, ROUND_RUNS, ROUND_IS_LONG };
 static volatile sig_atomic_t round_state;
 
-static void loop_check_round(int signal)
+static void loop_check_round(int)
 {
     static const char text[] = "a round of the event loop does not end: aborting\n";
-    (void)signal;
     if (round_state == ROUND_IS_LONG) {
         ssize_t ignored = write(STDERR_FILENO, text, sizeof text - 1);
         (void)ignored;

@@ -40,8 +40,8 @@ struct loop *loop_new(void);
 void loop_free(struct loop *loop);
 
 /* Watches fd for `events` (level-triggered). The descriptor stays the caller's. */
-MUST_CHECK bool loop_watch(struct loop *loop, struct loop_io *io, int fd, uint32_t events,
-                           void (*ready)(struct loop_io *, uint32_t), struct err *err);
+[[nodiscard]] bool loop_watch(struct loop *loop, struct loop_io *io, int fd, uint32_t events,
+                              void (*ready)(struct loop_io *, uint32_t), struct err *err);
 /* Changes the watched events of a watched io. */
 void loop_rewatch(struct loop *loop, struct loop_io *io, uint32_t events);
 /* Stops watching; call before closing the descriptor. Safe on an io that is not watched. */

@@ -2,7 +2,6 @@
 #include "base/named_timer.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

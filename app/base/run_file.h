@@ -15,11 +15,12 @@
 bool run_file_exists(const struct settings *s, const char *name);
 
 /* Replaces the file in one step. */
-MUST_CHECK bool run_file_write(const struct settings *s, const char *name, const char *text,
-                               struct err *err);
+[[nodiscard]] bool run_file_write(const struct settings *s, const char *name, const char *text,
+                                  struct err *err);
 
 /* Copies its text, cut to fit. False if it is missing or empty. */
-MUST_CHECK bool run_file_read(const struct settings *s, const char *name, char *out, size_t size);
+[[nodiscard]] bool run_file_read(const struct settings *s, const char *name, char *out,
+                                 size_t size);
 
 void run_file_remove(const struct settings *s, const char *name);
 

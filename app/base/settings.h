@@ -23,7 +23,7 @@ struct settings {
 /* Unset or empty means default. A value that does not parse or lies outside its range is an error
  * that names the variable, the value (never a secret) and what is allowed: the process must not
  * start with a setting that the operator did not mean. */
-MUST_CHECK bool settings_load(struct settings *out, struct err *err);
+[[nodiscard]] bool settings_load(struct settings *out, struct err *err);
 
 /* After settings_load(): calls warn for each value that was probably not meant, without showing
  * it. */

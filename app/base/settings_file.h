@@ -11,7 +11,7 @@
 #include "base/err.h"
 
 /* Call it before any thread exists. An error names the file and line, never a value. */
-MUST_CHECK bool settings_file_apply(struct err *err);
+[[nodiscard]] bool settings_file_apply(struct err *err);
 
 /* The warnings of the last settings_file_apply(), from 0; NULL after the last. None has a value. */
 const char *settings_file_warning(size_t index);

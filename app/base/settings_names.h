@@ -11,6 +11,6 @@ void settings_names_check(void (*warn)(const char *text));
 void settings_log_warnings(const struct settings *s);
 
 /* Fails when DATABASE_URL is set, or a variable looks like a misspelled QUEEN_DATABASE_URL. */
-MUST_CHECK bool settings_names_check_database(struct err *err);
+[[nodiscard]] bool settings_names_check_database(struct err *err);
 
 #endif

@@ -6,7 +6,7 @@
 #include "base/err.h"
 
 /* Reads the file into storage as a C string, without the line break at its end. */
-MUST_CHECK bool settings_secret_read(const char *path, struct buf *storage, struct err *err);
+[[nodiscard]] bool settings_secret_read(const char *path, struct buf *storage, struct err *err);
 
 /* What the content of the secret's file has that was probably not meant, or NULL. Such bytes stay
  * in the secret, because removing them would change a key that is in use. */

@@ -20,7 +20,8 @@ struct assignment {
 
 /* Puts the file's assignments at the head of the list, the last one first. Release each with
  * free(). An error begins with the line's number and never holds a value. */
-MUST_CHECK bool settings_syntax_parse(struct slice text, struct assignment **list, struct err *err);
+[[nodiscard]] bool settings_syntax_parse(struct slice text, struct assignment **list,
+                                         struct err *err);
 
 /* Whether the text has a byte order mark of UTF-16, or begins with ASCII in that encoding. */
 bool settings_syntax_is_utf16(struct slice text);

@@ -3,7 +3,6 @@
 #ifndef BASE_SIGNALS_H
 #define BASE_SIGNALS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Ignores the routine signals and SIGPIPE, also in the programs that this one starts. */

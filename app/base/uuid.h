@@ -30,7 +30,7 @@ struct uuid uuid_v7_ordered(void);
 void uuid_format(const struct uuid *u, char out[UUID_TEXT_SIZE]);
 
 /* Accepts only the 36-character dashed form, either letter case. */
-MUST_CHECK bool uuid_read(struct slice text, struct uuid *out);
+[[nodiscard]] bool uuid_read(struct slice text, struct uuid *out);
 
 static inline bool uuid_equal(const struct uuid *a, const struct uuid *b)
 {

@@ -26,11 +26,7 @@ static const char commit_sql[] =
     "commit; select 1000 * extract(epoch from clock_timestamp() - statement_timestamp())";
 
 /* The server warns when a wait for standbys is cancelled, and the finding already says so. */
-static void notice_ignore(void *context, const PGresult *notice)
-{
-    (void)context;
-    (void)notice;
-}
+static void notice_ignore(void *, const PGresult *) {}
 
 static bool commit_is_measurable(struct findings *f, PGconn *pg)
 {

@@ -9,9 +9,8 @@
 /* The row that encryption_key_seen_v1 reads. */
 static const char forget_sql[] = "delete from queen.system_state where key = 'encryption_key'";
 
-int forget_key_command(const struct settings *settings, int argc, char **argv)
+int forget_key_command(const struct settings *settings, int argc, char **)
 {
-    (void)argv;
     if (argc != 1)
         return CTL_USAGE;
     struct err err;

@@ -62,9 +62,8 @@ int scale_command(const struct settings *settings, int argc, char **argv)
     return pool_ask(settings, request);
 }
 
-int reload_command(const struct settings *settings, int argc, char **argv)
+int reload_command(const struct settings *settings, int argc, char **)
 {
-    (void)argv;
     return argc == 1 ? pool_ask(settings, "reload") : CTL_USAGE;
 }
 
@@ -112,9 +111,8 @@ int check_command(const struct settings *settings, int argc, char **argv)
     return CTL_OK;
 }
 
-int exec_command(const struct settings *settings, int argc, char **argv)
+int exec_command(const struct settings *, int argc, char **argv)
 {
-    (void)settings;
     struct err err;
     if (argc < 2)
         return CTL_USAGE;

@@ -14,9 +14,9 @@ int exec_command(const struct settings *settings, int argc, char **argv);
 
 /* An installed queenctl that root runs becomes the owner of the run directory, because the shared
  * memory is that user's. Does nothing in any other case. */
-MUST_CHECK bool instance_become_owner(const struct settings *settings, struct err *err);
+[[nodiscard]] bool instance_become_owner(const struct settings *settings, struct err *err);
 
 /* Gives up root for good. */
-MUST_CHECK bool instance_become(const struct passwd *owner, struct err *err);
+[[nodiscard]] bool instance_become(const struct passwd *owner, struct err *err);
 
 #endif

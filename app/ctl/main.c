@@ -64,9 +64,8 @@ static int status_command(const struct settings *settings, int argc, char **argv
     return at_most("--json", argc, argv) ? status_run(settings, argc == 2) : CTL_USAGE;
 }
 
-static int registry_command(const struct settings *settings, int argc, char **argv)
+static int registry_command(const struct settings *settings, int argc, char **)
 {
-    (void)argv;
     return argc == 1 ? registry_run(settings) : CTL_USAGE;
 }
 
@@ -86,10 +85,8 @@ static int config_command(const struct settings *settings, int argc, char **argv
     return done ? CTL_OK : CTL_FAILED;
 }
 
-static int resources_command(const struct settings *settings, int argc, char **argv)
+static int resources_command(const struct settings *, int argc, char **)
 {
-    (void)settings;
-    (void)argv;
     if (argc != 1)
         return CTL_USAGE;
     int64_t memory = cgroup_memory_bytes();

@@ -19,23 +19,23 @@ struct functions_plan {
 };
 
 /* The caller frees the plan, also after a failure. */
-MUST_CHECK bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err);
+[[nodiscard]] bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err);
 void functions_plan_free(struct functions_plan *plan);
 
 /* Applies the changed files, in two round trips. A function is replaced in place, which keeps its
  * grants, unless its parameters or its result have changed. Then the old one is dropped. */
-MUST_CHECK bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err);
+[[nodiscard]] bool functions_apply(PGconn *pg, const struct functions_plan *plan, struct err *err);
 
 /* Applies one file that migrate itself needs. functions_apply() must follow in the transaction. */
-MUST_CHECK bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err);
+[[nodiscard]] bool functions_apply_early(PGconn *pg, const char *file_name, struct err *err);
 
 /* Drops the functions in which a parameter of a table's row type has a default. While one exists,
  * PostgreSQL 17.12 refuses to add a column with a default to that table. A new plan and
  * functions_apply() must follow in the transaction. */
-MUST_CHECK bool functions_drop_row_defaults(PGconn *pg, struct err *err);
+[[nodiscard]] bool functions_drop_row_defaults(PGconn *pg, struct err *err);
 
 /* Drops the functions of the obsolete files. */
-MUST_CHECK bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan,
-                                        struct err *err);
+[[nodiscard]] bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan,
+                                           struct err *err);
 
 #endif

@@ -8,6 +8,6 @@
 
 /* Fails while a host of a release before the previous one is connected. Warns if it cannot
  * tell. The table queen.schema_functions must exist. */
-MUST_CHECK bool hosts_check_releases(PGconn *pg, struct err *err);
+[[nodiscard]] bool hosts_check_releases(PGconn *pg, struct err *err);
 
 #endif

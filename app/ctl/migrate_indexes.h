@@ -29,15 +29,15 @@ struct indexes {
 
 /* In a step: chooses a statement, if one is left. It leaves out those whose table is missing, or
  * empty and unused: a concurrent build would wait for every long transaction of the database. */
-MUST_CHECK bool indexes_choose(PGconn *pg, const char *migration, struct indexes *indexes,
-                               struct err *err);
+[[nodiscard]] bool indexes_choose(PGconn *pg, const char *migration, struct indexes *indexes,
+                                  struct err *err);
 
 /* After the step's commit: runs the chosen statement, if any. If its wait for other transactions
  * runs out, it logs them and succeeds, and the next step chooses again. */
-MUST_CHECK bool indexes_run_chosen(PGconn *pg, struct indexes *indexes, const struct locks *locks,
-                                   struct err *err);
+[[nodiscard]] bool indexes_run_chosen(PGconn *pg, struct indexes *indexes,
+                                      const struct locks *locks, struct err *err);
 
 /* In the step that records the migration: runs the statements that indexes_choose() left out. */
-MUST_CHECK bool indexes_finish(PGconn *pg, const char *migration, struct err *err);
+[[nodiscard]] bool indexes_finish(PGconn *pg, const char *migration, struct err *err);
 
 #endif

@@ -18,19 +18,19 @@ struct locks {
 };
 
 /* Watches the errors of the connection. The struct starts zeroed, and must outlive it. */
-MUST_CHECK bool locks_watch(PGconn *pg, struct locks *locks, struct err *err);
+[[nodiscard]] bool locks_watch(PGconn *pg, struct locks *locks, struct err *err);
 
 /* After each step: forgets its tries, and frees their memory. */
 void locks_reset(struct locks *locks);
 
 /* Limits the waits of the current transaction. */
-MUST_CHECK bool locks_limit(PGconn *pg, const struct locks *locks, struct err *err);
+[[nodiscard]] bool locks_limit(PGconn *pg, const struct locks *locks, struct err *err);
 
 /* Locks all tables that hosts and applications use, so that nothing later in the transaction can
  * wait or deadlock. Cancels only those of Queen's own statements that are in the way. */
-MUST_CHECK bool locks_take_all(PGconn *pg, struct err *err);
+[[nodiscard]] bool locks_take_all(PGconn *pg, struct err *err);
 
 /* After a refusal: rolls back, logs who is in the way, and sleeps until the next try is due. */
-MUST_CHECK bool locks_give_way(PGconn *pg, struct locks *locks, struct err *err);
+[[nodiscard]] bool locks_give_way(PGconn *pg, struct locks *locks, struct err *err);
 
 #endif

@@ -23,9 +23,9 @@
 
 /* Before the step's first change. Also closes Queen's functions, with a warning from the server, if
  * they were restored without their privileges. The table queen.schema_functions must exist. */
-MUST_CHECK bool privileges_begin(PGconn *pg, struct err *err);
+[[nodiscard]] bool privileges_begin(PGconn *pg, struct err *err);
 
 /* After the step's last change, in the same transaction. */
-MUST_CHECK bool privileges_close(PGconn *pg, struct err *err);
+[[nodiscard]] bool privileges_close(PGconn *pg, struct err *err);
 
 #endif

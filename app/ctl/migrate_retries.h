@@ -19,10 +19,10 @@
 enum { RETRIES_MIGRATION = 500 };
 
 /* Belongs in the transaction of that migration, which holds all tables, after the functions. */
-MUST_CHECK bool retries_withdraw(PGconn *pg, struct err *err);
+[[nodiscard]] bool retries_withdraw(PGconn *pg, struct err *err);
 
 /* One step, in a transaction of its own that holds the lock of migrate. Sets *worked unless nothing
  * was left to do. */
-MUST_CHECK bool retries_convert(PGconn *pg, bool *worked, struct err *err);
+[[nodiscard]] bool retries_convert(PGconn *pg, bool *worked, struct err *err);
 
 #endif

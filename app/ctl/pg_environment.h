@@ -8,10 +8,10 @@
 #include <libpq-fe.h>
 
 /* False if a parameter of conninfo cannot be handed over. err names it, but not its value. */
-MUST_CHECK bool pg_environment_check(const char *conninfo, struct err *err);
+[[nodiscard]] bool pg_environment_check(const char *conninfo, struct err *err);
 
 /* Makes the program that this process executes, and its children, connect to the server of pg,
  * which was reached through conninfo. May leave a descriptor open for them. */
-MUST_CHECK bool pg_environment_export(PGconn *pg, const char *conninfo, struct err *err);
+[[nodiscard]] bool pg_environment_export(PGconn *pg, const char *conninfo, struct err *err);
 
 #endif

@@ -21,7 +21,7 @@ struct pg_tools {
  * server's version comes first, then the newer ones from the nearest, then the older ones. With
  * for_backup, older ones are left out, because pg_dump refuses a newer server. False if there is
  * none; err then names the package. */
-MUST_CHECK bool pg_tools_find(const PGconn *pg, const char *run_dir, bool for_backup,
-                              struct pg_tools *tools, struct err *err);
+[[nodiscard]] bool pg_tools_find(const PGconn *pg, const char *run_dir, bool for_backup,
+                                 struct pg_tools *tools, struct err *err);
 
 #endif

@@ -6,12 +6,12 @@
 #include "base/settings.h"
 
 /* Values that are wrong on any host. */
-MUST_CHECK bool preflight_values(const struct settings *settings, struct err *err);
+[[nodiscard]] bool preflight_values(const struct settings *settings, struct err *err);
 
 /* Files, directories and addresses that this host cannot provide. Leaves nothing behind.
  * Root becomes the instance's user for good, so call it last. */
-MUST_CHECK bool preflight_host(const struct settings *settings, void (*warn)(const char *text),
-                               struct err *err);
+[[nodiscard]] bool preflight_host(const struct settings *settings, void (*warn)(const char *text),
+                                  struct err *err);
 
 /* Whether an installed Queen would create its private cluster at the next start. */
 bool preflight_creates_cluster(const struct settings *settings);

@@ -6,6 +6,7 @@
 
 /* Whether the calling user could listen and serve TLS as the settings say. The port may be in use,
  * because the instance may be running. */
-MUST_CHECK bool preflight_front(const struct settings *settings, const char *user, struct err *err);
+[[nodiscard]] bool preflight_front(const struct settings *settings, const char *user,
+                                   struct err *err);
 
 #endif

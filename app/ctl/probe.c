@@ -117,9 +117,8 @@ static bool probe_print(struct buf *answer)
            printf("%s\n%.3s\n", body + strlen("\r\n\r\n"), status + strlen("Status: ")) > 0;
 }
 
-int probe_command(const struct settings *settings, int argc, char **argv)
+int probe_command(const struct settings *, int argc, char **argv)
 {
-    (void)settings;
     if (argc != 3 || (strcmp(argv[2], "/health") != 0 && strcmp(argv[2], "/status") != 0))
         return CTL_USAGE;
     int fd = probe_connect(argv[1]);

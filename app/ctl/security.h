@@ -5,10 +5,10 @@
 #include "base/settings.h"
 
 /* Loads the token and encryption keys as a worker does. */
-MUST_CHECK bool security_check_keys(const struct settings *settings, struct err *err);
+[[nodiscard]] bool security_check_keys(const struct settings *settings, struct err *err);
 
 /* Downloads the key set, if the settings use one, and looks for a usable key in it. */
-MUST_CHECK bool security_check_jwks(const struct settings *settings, struct err *err);
+[[nodiscard]] bool security_check_jwks(const struct settings *settings, struct err *err);
 
 /* Reports settings that work but are unsafe. */
 void security_warn(const struct settings *settings, void (*warn)(const char *text));

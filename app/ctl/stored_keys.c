@@ -171,9 +171,8 @@ static bool scan_run(const struct settings *settings, PGconn *pg, struct err *er
     return done && scan_lacks_no_key(&scan, err);
 }
 
-int check_keys_command(const struct settings *settings, int argc, char **argv)
+int check_keys_command(const struct settings *settings, int argc, char **)
 {
-    (void)argv;
     struct err err;
     if (argc != 1)
         return CTL_USAGE;

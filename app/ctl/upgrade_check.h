@@ -7,6 +7,6 @@
 
 /* False if it has one. err then names the programs, and says what to run.
  * It attaches no shared memory, because that of another release may have another layout. */
-MUST_CHECK bool upgrade_check(const struct settings *settings, struct err *err);
+[[nodiscard]] bool upgrade_check(const struct settings *settings, struct err *err);
 
 #endif

@@ -29,10 +29,8 @@ static int acceptor_signal(void)
     return SIGRTMIN;
 }
 
-static void acceptor_interrupted(int signal_number)
-{
-    (void)signal_number; /* its only effect is EINTR */
-}
+/* Its only effect is EINTR. */
+static void acceptor_interrupted(int) {}
 
 /* Waits until the listening socket is readable; not while the connection limit is reached. */
 static bool acceptor_wait(struct acceptor *a, int timeout_ms, bool listening)

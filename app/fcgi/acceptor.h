@@ -23,8 +23,8 @@ struct acceptor {
 };
 
 /* Call with all signals blocked. */
-MUST_CHECK bool acceptor_start(struct acceptor *a, struct fcgi_server *server, size_t max,
-                               struct err *err);
+[[nodiscard]] bool acceptor_start(struct acceptor *a, struct fcgi_server *server, size_t max,
+                                  struct err *err);
 
 /* Engine: asks the thread to end; it rings the handover when it has. */
 void acceptor_stop(struct acceptor *a);

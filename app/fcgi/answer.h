@@ -6,7 +6,7 @@
 
 /* I/O thread. Writes what is left of a large answer as far as the socket has room, and finishes
  * the request after the last byte: IO_DONE or IO_BLOCKED. */
-MUST_CHECK enum io_result answer_write(struct channel *c);
+[[nodiscard]] enum io_result answer_write(struct channel *c);
 
 /* Engine: the answer was written, or its connection is closed. */
 void answer_free(struct channel *c);

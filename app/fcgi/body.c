@@ -1,6 +1,8 @@
 /* Request bodies: length, reading, throwing away. */
 #include "fcgi/body.h"
 
+#include <stdckdint.h>
+
 enum {
     BODY_DRAIN_STEP = 16384,
     /* A peer that goes on beyond this is not nginx keeping to any sensible limit: hang up. */
@@ -12,8 +14,7 @@ bool body_length_parse(struct slice text, uint64_t *out)
     uint64_t value = 0;
     for (size_t i = 0; i < text.n; i++) {
         unsigned digit = (unsigned char)text.p[i] - (unsigned)'0';
-        if (digit > 9 || __builtin_mul_overflow(value, 10, &value) ||
-            __builtin_add_overflow(value, digit, &value))
+        if (digit > 9 || ckd_mul(&value, value, 10) || ckd_add(&value, value, digit))
             return false;
     }
     *out = value;

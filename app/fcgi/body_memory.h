@@ -39,11 +39,11 @@ void body_memory_close(struct body_memory *m);
 /* Takes the memory for c's announced body. False: c waits in the queue; admitted() or refused()
  * follows, unless body_memory_leave() comes first. A small body passes the large ones that wait, as
  * long as it fits. */
-MUST_CHECK bool body_memory_take(struct body_memory *m, struct channel *c);
+[[nodiscard]] bool body_memory_take(struct body_memory *m, struct channel *c);
 void body_memory_leave(struct body_memory *m, struct channel *c);
 
 /* Adds n bytes to what c holds, without waiting. False if they do not fit beside other bodies. */
-MUST_CHECK bool body_memory_grow(struct body_memory *m, struct channel *c, size_t n);
+[[nodiscard]] bool body_memory_grow(struct body_memory *m, struct channel *c, size_t n);
 
 /* Gives back what c holds, if anything. */
 void body_memory_release(struct body_memory *m, struct channel *c);

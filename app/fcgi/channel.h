@@ -96,7 +96,7 @@ void channel_set_timeouts(struct channel *c);
 
 /* Acceptor, I/O thread, or engine when it cannot block: reads the head of the next request, of a
  * new connection if it has none. Returns 0, or an errno; then it has no connection any more. */
-MUST_CHECK int channel_accept(struct channel *c);
+[[nodiscard]] int channel_accept(struct channel *c);
 
 /* Engine, everything below. */
 

@@ -7,9 +7,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-static void handover_ready(struct loop_io *io, uint32_t events)
+static void handover_ready(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct handover *h = (struct handover *)((char *)io - offsetof(struct handover, io));
     struct channel_queue taken = TAILQ_HEAD_INITIALIZER(taken);
     eventfd_t rings;

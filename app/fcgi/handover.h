@@ -19,9 +19,9 @@ struct handover {
     void (*arrived)(struct handover *h, struct channel *c);
 };
 
-MUST_CHECK bool handover_open(struct handover *h, struct loop *loop,
-                              void (*arrived)(struct handover *h, struct channel *c),
-                              struct err *err);
+[[nodiscard]] bool handover_open(struct handover *h, struct loop *loop,
+                                 void (*arrived)(struct handover *h, struct channel *c),
+                                 struct err *err);
 void handover_close(struct handover *h);
 
 /* Any thread. The connection belongs to the engine when this returns. */

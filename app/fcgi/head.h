@@ -6,7 +6,7 @@
 
 /* Fills head from the NULL-terminated "NAME=value" list; the slices point into it. Returns NULL, or
  * what is wrong, fit for an answer with status 400. */
-MUST_CHECK const char *head_parse(char *const *params, struct request_head *head);
+[[nodiscard]] const char *head_parse(char *const *params, struct request_head *head);
 
 /* The value of the parameter that carries this header: HTTP_CONTENT_TYPE for "Content-Type". */
 struct slice head_header(char *const *params, const char *name);

@@ -16,8 +16,8 @@ struct io_pool {
 };
 
 /* Call with all signals blocked: the threads inherit the mask. */
-MUST_CHECK bool io_pool_start(struct io_pool *p, int threads, struct handover *back,
-                              struct err *err);
+[[nodiscard]] bool io_pool_start(struct io_pool *p, int threads, struct handover *back,
+                                 struct err *err);
 /* Waits for the jobs that run; those still queued stay in the queue. */
 void io_pool_stop(struct io_pool *p);
 

@@ -16,8 +16,8 @@ struct kept_memory {
 void request_set_tenant(struct request *r, uint64_t tenant);
 
 /* Counts the bytes until kept_memory_release(). False: they exceed the tenant's share. */
-MUST_CHECK bool kept_memory_take(struct fcgi_server *server, uint64_t tenant, size_t bytes,
-                                 struct kept_memory *out);
+[[nodiscard]] bool kept_memory_take(struct fcgi_server *server, uint64_t tenant, size_t bytes,
+                                    struct kept_memory *out);
 void kept_memory_release(struct kept_memory *kept);
 
 /* Bytes of bodies and of all that is kept. */

@@ -2,7 +2,6 @@
 #include "fcgi/preview.h"
 
 #include <fastcgi.h>
-#include <stdbool.h>
 
 enum preview preview_scan(const unsigned char *p, size_t n)
 {

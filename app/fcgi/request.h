@@ -79,7 +79,7 @@ struct slice request_retain(struct request *r, struct slice text);
 
 /* Counts bytes that the body has expanded to against the server's memory for bodies. False: there
  * is no room; answer with request_answer_overloaded(). */
-MUST_CHECK bool request_reserve(struct request *r, size_t bytes);
+[[nodiscard]] bool request_reserve(struct request *r, size_t bytes);
 /* Bytes of the body and of all that was reserved. */
 size_t request_reserved(const struct request *r);
 /* Counts those bytes in a gauge until the request ends. Returns how many were not counted before.

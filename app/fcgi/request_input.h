@@ -7,7 +7,7 @@
 
 /* The router calls these around a handler. False: the body has a Content-Encoding that cannot be
  * read, and the request was answered. */
-MUST_CHECK bool request_input_begin(struct request *r);
+[[nodiscard]] bool request_input_begin(struct request *r);
 void request_input_end(void);
 
 /* Adds a warning at any time before the answer. It must hold no payload and no secret. */
@@ -22,7 +22,7 @@ bool request_is_strict(const struct request *r);
 
 /* Stands between reading a request and acting on it. False: it has input that must not be ignored,
  * and was answered. admin_call_start() calls it, so only a route with other work has to. */
-MUST_CHECK bool request_input_accept(struct request *r);
+[[nodiscard]] bool request_input_accept(struct request *r);
 
 /* For request_answer(): the same check for a handler that answers at once, and so has started no
  * work. True: the body was replaced with the error of a 400. */

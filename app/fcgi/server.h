@@ -29,8 +29,8 @@ struct fcgi_server_config {
     void *owner;
 };
 
-MUST_CHECK bool fcgi_server_start(struct loop *loop, const struct fcgi_server_config *config,
-                                  struct fcgi_server **out, struct err *err);
+[[nodiscard]] bool fcgi_server_start(struct loop *loop, const struct fcgi_server_config *config,
+                                     struct fcgi_server **out, struct err *err);
 
 /* Stops accepting and lets open requests finish; then drained(). nginx may be writing a request
  * into an idle connection at any moment, so it is made to close them itself. */

@@ -52,7 +52,8 @@ struct fold_batch *fold_batch_new(void);
 void fold_batch_free(struct fold_batch *b);
 
 /* Adds the record. False when it needs a new row and the batch is full: nothing was added. */
-MUST_CHECK bool fold_add(struct fold_batch *b, const struct ack_record *record, struct slice tail);
+[[nodiscard]] bool fold_add(struct fold_batch *b, const struct ack_record *record,
+                            struct slice tail);
 
 /* Whether the batch has an ack of the record's partition, group and lease. */
 bool fold_has_lease(const struct fold_batch *b, const struct ack_record *record, struct slice tail);

@@ -75,9 +75,8 @@ static void intake_parse(struct intake *in)
     }
 }
 
-static void intake_ready(struct loop_io *io, uint32_t events)
+static void intake_ready(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct intake *in = TABLE_OWNER(io, struct intake, io);
     for (int i = 0; i < INTAKE_READS && !in->paused; i++) {
         size_t room = sizeof in->bytes - in->have;

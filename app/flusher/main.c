@@ -122,9 +122,8 @@ static void flusher_drain_limit(struct loop_timer *timer)
     loop_stop(f->loop);
 }
 
-static void flusher_signal(struct loop_io *io, uint32_t events)
+static void flusher_signal(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct flusher *f = TABLE_OWNER(io, struct flusher, signals);
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || f->stopping ||

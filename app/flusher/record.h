@@ -13,7 +13,7 @@ enum record_result {
 
 /* Takes the record at the start of *bytes and moves *bytes behind it. `tail` is what follows the
  * header. worker_slots bounds the slot number. */
-MUST_CHECK enum record_result record_next(struct slice *bytes, uint32_t worker_slots,
-                                          struct ack_record *out, struct slice *tail);
+[[nodiscard]] enum record_result record_next(struct slice *bytes, uint32_t worker_slots,
+                                             struct ack_record *out, struct slice *tail);
 
 #endif

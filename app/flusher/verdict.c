@@ -84,9 +84,9 @@ static bool verdict_open(struct verdict_writer *w)
 
 static void verdict_write(struct verdict_writer *w);
 
-static void verdict_ready(struct loop_io *io, uint32_t events)
+/* There is room, or the reader is gone: the write tells. */
+static void verdict_ready(struct loop_io *io, uint32_t)
 {
-    (void)events; /* room, or the reader is gone: the write tells */
     struct verdict_writer *w = TABLE_OWNER(io, struct verdict_writer, io);
     verdict_write(w);
     if (w->box->queued == 0)

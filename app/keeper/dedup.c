@@ -98,11 +98,7 @@ static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
         loop_timer_set(loop, &d->rest, now + rest);
 }
 
-static void window_build(struct pg_job *job, struct pg_params *params)
-{
-    (void)job;
-    (void)params;
-}
+static void window_build(struct pg_job *, struct pg_params *) {}
 
 static void window_done(struct pg_job *job, const struct pg_outcome *outcome)
 {

@@ -88,9 +88,8 @@ static void hosts_add_detail(struct hosts *h, const struct wake_record *record)
     h->detailed = (struct wake_record){0};
 }
 
-static void hosts_read(struct loop_io *io, uint32_t events)
+static void hosts_read(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct hosts *h = TABLE_OWNER(io, struct hosts, in);
     struct wake_record records[HINT_WORDS_MAX];
     ssize_t n = read(io->fd, records, sizeof records);
@@ -114,9 +113,8 @@ static void send_build(struct pg_job *job, struct pg_params *params)
 }
 
 /* What was not sent is not sent again: the others look by themselves. */
-static void send_done(struct pg_job *job, const struct pg_outcome *outcome)
+static void send_done(struct pg_job *job, const struct pg_outcome *)
 {
-    (void)outcome;
     hosts_arm(TABLE_OWNER(job, struct hosts, send));
 }
 

@@ -55,9 +55,8 @@ static void keeper_sweep(struct loop_timer *timer)
     loop_timer_set(k->loop, timer, loop_now_ms(k->loop) + SWEEP_MS);
 }
 
-static void keeper_signal(struct loop_io *io, uint32_t events)
+static void keeper_signal(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct keeper *k = TABLE_OWNER(io, struct keeper, signals);
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info ||

@@ -23,10 +23,9 @@ PG_STATEMENT(look_statement, "maintenance_get",
              "select push, pop from "
              "queen.maintenance_get_v1()");
 
-static void look_build(struct pg_job *job, struct pg_params *params)
+static void look_build(struct pg_job *job, struct pg_params *)
 {
     struct maintenance *m = TABLE_OWNER(job, struct maintenance, look.job);
-    (void)params;
     m->seen = maintenance_read(m->keeper->shm);
 }
 

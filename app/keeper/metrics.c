@@ -80,10 +80,9 @@ static void counters_build(struct pg_job *job, struct pg_params *params)
         pg_param_text(params, buf_slice(&m->queue_defaults));
 }
 
-static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *)
 {
     struct metrics *m = TABLE_OWNER(job, struct metrics, counters.job);
-    (void)outcome;
     if (m->finishing && m->counters_final)
         loop_stop(m->keeper->loop);
     else if (m->finishing)
@@ -94,16 +93,13 @@ static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *outco
 static const struct pg_step counters_step = {&counters_statement, counters_build, counters_done,
                                              "counters were not recorded"};
 
-static void queues_build(struct pg_job *job, struct pg_params *params)
+static void queues_build(struct pg_job *, struct pg_params *params)
 {
-    (void)job;
     pg_param_int4(params, LOOK_MIN_AGE_S);
 }
 
-static uint64_t queues_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t queues_done(struct pg_job *, const struct pg_outcome *)
 {
-    (void)job;
-    (void)outcome;
     return INTERVAL_MS;
 }
 

@@ -275,9 +275,8 @@ void outbox_wake(struct outbox *o)
         pg_periodic_wake(&o->drain, pace_begin_ms(&o->pace, loop_now_ms(o->keeper->loop)));
 }
 
-void outbox_notified(void *keeper, const char *payload)
+void outbox_notified(void *keeper, const char *)
 {
-    (void)payload;
     struct outbox *o = ((struct keeper *)keeper)->outbox;
     o->notified = true;
     outbox_wake(o);

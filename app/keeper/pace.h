@@ -7,7 +7,6 @@
 #ifndef KEEPER_PACE_H
 #define KEEPER_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The manual promises these bounds. */

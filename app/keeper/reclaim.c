@@ -104,9 +104,8 @@ static uint64_t vacuum_done(struct pg_job *job, const struct pg_outcome *outcome
     return rewrite_begin(r);
 }
 
-static void due_build(struct pg_job *job, struct pg_params *params)
+static void due_build(struct pg_job *, struct pg_params *params)
 {
-    (void)job;
     pg_array_begin(params, PG_TEXT);
     for (size_t i = 0; i < sizeof vacuums / sizeof *vacuums; i++)
         pg_array_bytes(params, slice_of(vacuums[i].name));

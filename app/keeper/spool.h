@@ -8,8 +8,8 @@
 struct spool;
 
 /* Works from now on, except while push maintenance is on. NULL with err. */
-MUST_CHECK struct spool *spool_new(struct keeper *keeper, struct hints *hints,
-                                   const struct maintenance *maintenance, struct err *err);
+[[nodiscard]] struct spool *spool_new(struct keeper *keeper, struct hints *hints,
+                                      const struct maintenance *maintenance, struct err *err);
 /* While hints and maintenance still are. */
 void spool_free(struct spool *spool);
 

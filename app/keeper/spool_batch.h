@@ -40,7 +40,7 @@ void spool_batch_clear(struct spool_batch *b);
 /* Adds a copy of the record. False, and nothing is added, when the batch already has its
  * transaction id for this partition: whether it is a duplicate is decided after the first one is
  * committed, since it depends on the queue's dedup window. */
-MUST_CHECK bool spool_batch_add(struct spool_batch *b, const struct spool_record *record);
+[[nodiscard]] bool spool_batch_add(struct spool_batch *b, const struct spool_record *record);
 
 /* Adds a copy even if its transaction id repeats, for a queue without a dedup window. */
 void spool_batch_append(struct spool_batch *b, const struct spool_record *record);
@@ -59,8 +59,8 @@ void spool_batch_order(struct spool_batch *b);
 void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segments, size_t count);
 
 /* Encrypts the segment's plain payloads. False if it has any and cipher is NULL. */
-MUST_CHECK bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s,
-                                 struct cipher *cipher);
+[[nodiscard]] bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s,
+                                    struct cipher *cipher);
 
 /* Removes the items that a row with STORE_COLUMNS names as duplicates. */
 void spool_segment_drop_duplicates(struct batch_segment *s, const PGresult *r, int row);

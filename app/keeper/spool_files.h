@@ -40,9 +40,9 @@ struct spool_files {
 };
 
 /* Makes the directory when needed. */
-MUST_CHECK bool spool_files_open(struct spool_files *s, const char *dir, struct err *err);
+[[nodiscard]] bool spool_files_open(struct spool_files *s, const char *dir, struct err *err);
 /* Takes the lock and reads the journal. False: somebody else drains this directory. */
-MUST_CHECK bool spool_files_lock(struct spool_files *s);
+[[nodiscard]] bool spool_files_lock(struct spool_files *s);
 /* Looks for new files; removes those that are drained and have no writer. */
 void spool_files_scan(struct spool_files *s);
 
@@ -52,10 +52,10 @@ struct spool_file *spool_files_peek(struct spool_files *s);
 void spool_files_take(struct spool_file *f);
 
 /* Makes what has been taken the batch: durable before anything of it is sent. */
-MUST_CHECK bool spool_files_plan(struct spool_files *s, struct err *err);
+[[nodiscard]] bool spool_files_plan(struct spool_files *s, struct err *err);
 /* The batch is committed. To be followed by the next plan, or else by a save. */
 void spool_files_commit(struct spool_files *s);
-MUST_CHECK bool spool_files_save(struct spool_files *s, struct err *err);
+[[nodiscard]] bool spool_files_save(struct spool_files *s, struct err *err);
 
 /* Looks at a bounded number of records at a time. */
 void spool_files_count(struct spool_files *s, struct spool_counts *out);

@@ -91,9 +91,8 @@ static uint64_t timers_pause(const struct timers *t, uint64_t ms)
     return ms < fallback_ms ? ms : fallback_ms;
 }
 
-static void timers_read(struct loop_io *io, uint32_t events)
+static void timers_read(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct timers *t = TABLE_OWNER(io, struct timers, in);
     struct timer_record records[RECORDS_MAX];
     ssize_t n = read(io->fd, records, sizeof records);

@@ -10,7 +10,8 @@ struct timers;
 
 /* Works from now on. Sleeps until the next timer is due; workers of this host tell of new ones over
  * a FIFO, those of other hosts are found within QUEEN_FALLBACK_POLL_MS. NULL with err. */
-MUST_CHECK struct timers *timers_new(struct keeper *keeper, struct hints *hints, struct err *err);
+[[nodiscard]] struct timers *timers_new(struct keeper *keeper, struct hints *hints,
+                                        struct err *err);
 /* While hints still are. */
 void timers_free(struct timers *timers);
 

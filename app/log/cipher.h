@@ -16,7 +16,7 @@ struct cipher;
 
 /* Loads QUEEN_ENCRYPTION_KEY and QUEEN_ENCRYPTION_OLD_KEYS, which may both be unset. NULL if a key
  * is malformed. */
-MUST_CHECK struct cipher *cipher_new(const struct settings *settings, struct err *err);
+[[nodiscard]] struct cipher *cipher_new(const struct settings *settings, struct err *err);
 void cipher_free(struct cipher *cipher);
 
 static inline bool cipher_is_envelope(struct slice payload)
@@ -37,7 +37,7 @@ bool cipher_lacks_key(const struct cipher *cipher, struct slice payload, uint64_
 void cipher_seal(struct cipher *cipher, struct slice plain, struct buf *out);
 
 /* Appends the plain text, or nothing if the key is missing or the envelope was altered. */
-MUST_CHECK bool cipher_open(struct cipher *cipher, struct slice envelope, struct buf *out,
-                            struct err *err);
+[[nodiscard]] bool cipher_open(struct cipher *cipher, struct slice envelope, struct buf *out,
+                               struct err *err);
 
 #endif

@@ -30,6 +30,6 @@ void frame_append(struct buf *out, const struct frame *f);
 
 /* Reads the frame at *at and moves *at behind it. The slices point into `frames`. False when the
  * bytes are not a frame: short body, overrun, unknown flag. */
-MUST_CHECK bool frame_read(struct slice frames, size_t *at, struct frame *out);
+[[nodiscard]] bool frame_read(struct slice frames, size_t *at, struct frame *out);
 
 #endif

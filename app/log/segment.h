@@ -41,8 +41,8 @@ void segment_unpacker_trim(struct segment_unpacker *u);
  * zstd frames, and on a size above SEGMENT_MAX_BYTES. Accepts zstd frames without content size or
  * checksum, and blobs put together of several (SQL makes one segment of the timers that fire
  * together). */
-MUST_CHECK bool segment_unpack(struct segment_unpacker *u, struct slice blob, struct buf *out,
-                               struct err *err);
+[[nodiscard]] bool segment_unpack(struct segment_unpacker *u, struct slice blob, struct buf *out,
+                                  struct err *err);
 
 /* A position in an opened segment; may be copied. It and the frames that it yields are valid until
  * the unpacker opens another segment. */
@@ -52,20 +52,20 @@ struct segment_iter {
 };
 
 /* False with err as for segment_unpack(); the iterator is empty then. */
-MUST_CHECK bool segment_open(struct segment_unpacker *u, struct slice blob, struct segment_iter *it,
-                             struct err *err);
+[[nodiscard]] bool segment_open(struct segment_unpacker *u, struct slice blob,
+                                struct segment_iter *it, struct err *err);
 /* False at the end, and at a damaged frame. */
-MUST_CHECK bool segment_next(struct segment_iter *it, struct frame *frame);
+[[nodiscard]] bool segment_next(struct segment_iter *it, struct frame *frame);
 
 /* Opens a blob and reads frame number `index`. False with err when either cannot be read. */
-MUST_CHECK bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
-                                   struct frame *frame, struct err *err);
+[[nodiscard]] bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t index,
+                                      struct frame *frame, struct err *err);
 
 /* Splits a blob after `count` frames, and appends a blob of one piece to each buffer. `head` gets
  * those frames with nothing but their ids. `rest` gets the others as they are, or nothing if there
  * is none. False with err if the blob is damaged or has fewer frames. */
-MUST_CHECK bool segment_split(struct segment_packer *p, struct segment_unpacker *u,
-                              struct slice blob, int64_t count, struct buf *head, struct buf *rest,
-                              struct err *err);
+[[nodiscard]] bool segment_split(struct segment_packer *p, struct segment_unpacker *u,
+                                 struct slice blob, int64_t count, struct buf *head,
+                                 struct buf *rest, struct err *err);
 
 #endif

@@ -45,10 +45,11 @@ struct spool_writer {
 };
 
 /* dir is made when it is not there (0700). Nothing is opened yet. */
-MUST_CHECK bool spool_writer_open(struct spool_writer *w, const char *dir, struct err *err);
+[[nodiscard]] bool spool_writer_open(struct spool_writer *w, const char *dir, struct err *err);
 /* Makes records (from spool_put) durable: all of them or, with err, none. After a failure the next
  * call begins a new file, so that what is durable is never written over. Changes the bytes. */
-MUST_CHECK bool spool_writer_append(struct spool_writer *w, struct buf *records, struct err *err);
+[[nodiscard]] bool spool_writer_append(struct spool_writer *w, struct buf *records,
+                                       struct err *err);
 /* Ends the current file, if there is one: whoever drains may delete it then. */
 void spool_writer_close(struct spool_writer *w);
 
@@ -72,17 +73,17 @@ enum spool_result {
 
 /* Opens for reading and takes the lock when no writer has it. False with err when it cannot be
  * read; a file without a whole header reads as empty, one with a foreign header as all damage. */
-MUST_CHECK bool spool_reader_open(struct spool_reader *r, const char *path, struct err *err);
+[[nodiscard]] bool spool_reader_open(struct spool_reader *r, const char *path, struct err *err);
 /* Tries again to become the owner; true when it is. */
 bool spool_reader_own(struct spool_reader *r);
 void spool_reader_seek(struct spool_reader *r, int64_t at);
 /* The next record; damage before it is skipped when the file is owned. A tail without a whole
  * record is the end: *torn (may be NULL) says how many bytes it has. */
-MUST_CHECK enum spool_result spool_reader_next(struct spool_reader *r, struct spool_record *out,
-                                               int64_t *torn, struct err *err);
+[[nodiscard]] enum spool_result spool_reader_next(struct spool_reader *r, struct spool_record *out,
+                                                  int64_t *torn, struct err *err);
 /* Whether a whole record seems to begin at *at, by its header alone; moves *at behind it. For
  * counting. */
-MUST_CHECK bool spool_reader_hop(const struct spool_reader *r, int64_t size, int64_t *at);
+[[nodiscard]] bool spool_reader_hop(const struct spool_reader *r, int64_t size, int64_t *at);
 /* Gives the lock back. */
 void spool_reader_close(struct spool_reader *r);
 
@@ -90,6 +91,6 @@ void spool_reader_close(struct spool_reader *r);
 void spool_path(const struct settings *settings, char *out, size_t size);
 
 /* Makes a rename or a removal in the directory durable. */
-MUST_CHECK bool spool_sync_dir(const char *dir, struct err *err);
+[[nodiscard]] bool spool_sync_dir(const char *dir, struct err *err);
 
 #endif

@@ -31,9 +31,8 @@ static struct attempt entry_remove(struct entry *e)
     return attempt;
 }
 
-static void entry_answered(struct loop_io *io, uint32_t events)
+static void entry_answered(struct loop_io *io, uint32_t)
 {
-    (void)events;
     PQfinish(entry_remove(TABLE_OWNER(io, struct entry, io)).pg);
 }
 

@@ -9,6 +9,6 @@
 
 /* Counts the connections that are free, this one included, and up to `own` that Queen's programs at
  * this address hold. The bound is needed because several hosts may have one address. */
-MUST_CHECK bool capacity_count(PGconn *pg, int64_t own, int64_t *capacity, struct err *err);
+[[nodiscard]] bool capacity_count(PGconn *pg, int64_t own, int64_t *capacity, struct err *err);
 
 #endif

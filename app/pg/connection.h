@@ -77,7 +77,7 @@ void connection_run(struct connection *c, struct pg_job *job);
 /* The running job's time is up: the server is told, the connection closed and opened anew. Returns
  * whether anything of the job's statement may take effect. With `renew`, its lane counts it as up
  * meanwhile, unless the server has been silent for long. */
-MUST_CHECK bool connection_abandon(struct connection *c, bool renew);
+[[nodiscard]] bool connection_abandon(struct connection *c, bool renew);
 
 /* Cancels the running job's statement and renews the connection, which a late cancel could
  * otherwise hit. The job gets no callback. */

@@ -9,7 +9,7 @@
 enum { PG_RESOLVE_TICK_MS = 2 };
 
 /* Whether libpq can parse the string. err never quotes it, because it may hold a password. */
-MUST_CHECK bool pg_conninfo_check(const char *conninfo, struct err *err);
+[[nodiscard]] bool pg_conninfo_check(const char *conninfo, struct err *err);
 
 /* The string's options with what its service and the environment add, except that sslmode is
  * overwritten. Never NULL; the caller calls PQconninfoFree. */
@@ -24,7 +24,8 @@ unsigned pg_host_count(const char *conninfo);
  * for names. `writable` overrides the string's target_session_attrs.
  *
  * Returns NULL with err. If *resolving is then set, call again after PG_RESOLVE_TICK_MS. */
-MUST_CHECK PGconn *pg_connect_start(const char *conninfo, const char *application_name,
-                                    unsigned host, bool writable, bool *resolving, struct err *err);
+[[nodiscard]] PGconn *pg_connect_start(const char *conninfo, const char *application_name,
+                                       unsigned host, bool writable, bool *resolving,
+                                       struct err *err);
 
 #endif

@@ -2,8 +2,6 @@
 #ifndef PG_LIMIT_H
 #define PG_LIMIT_H
 
-#include <stdbool.h>
-
 /* An SQL expression: how many more sessions like this one the server, the role and the database
  * admit. It is negative when reserved connections are in use. The last two limits do not bind a
  * superuser. backend_type is NULL for the sessions of other roles. */

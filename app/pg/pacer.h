@@ -50,9 +50,9 @@ void pacer_init(struct pacer *f, struct loop *loop, struct loop_task *task);
 
 /* For a caller that has something to send. False: not now; the task is queued again when it may,
  * or the lane says when a connection is free. */
-MUST_CHECK bool pacer_may_start(struct pacer *f, const struct pg_lane *lane);
+[[nodiscard]] bool pacer_may_start(struct pacer *f, const struct pg_lane *lane);
 /* The same for a statement that may wait in its lane. */
-MUST_CHECK bool pacer_is_due(struct pacer *f);
+[[nodiscard]] bool pacer_is_due(struct pacer *f);
 /* Something is left to be sent: the task is queued when the next statement may start. */
 void pacer_ask(struct pacer *f);
 void pacer_started(struct pacer *f);

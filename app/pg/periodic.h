@@ -43,11 +43,11 @@ void pg_periodic_start(struct pg_periodic *p, struct loop *loop, struct pg_lane 
 void pg_periodic_stop(struct pg_periodic *p);
 
 /* For done() to return: the round goes on with this step at once. */
-MUST_CHECK uint64_t pg_periodic_continue(struct pg_periodic *p, const struct pg_step *step);
+[[nodiscard]] uint64_t pg_periodic_continue(struct pg_periodic *p, const struct pg_step *step);
 
 /* For done() to return: the pause after which the next round begins interval_ms after this one
  * began; 0 if this one took longer. */
-MUST_CHECK uint64_t pg_periodic_every(const struct pg_periodic *p, uint64_t interval_ms);
+[[nodiscard]] uint64_t pg_periodic_every(const struct pg_periodic *p, uint64_t interval_ms);
 
 /* Ends the current pause, or the one after the running round, at at_ms (a clock_mono_ms() time) at
  * the latest. */

@@ -15,7 +15,7 @@ enum pooler_mode {
 };
 
 /* pg must be outside a transaction. Behind a pooler, it fails without a second connection. */
-MUST_CHECK bool pooler_mode_find(PGconn *pg, const struct settings *settings,
-                                 enum pooler_mode *found, struct err *err);
+[[nodiscard]] bool pooler_mode_find(PGconn *pg, const struct settings *settings,
+                                    enum pooler_mode *found, struct err *err);
 
 #endif

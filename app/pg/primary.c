@@ -80,9 +80,8 @@ static uint64_t last_heard_ms(void)
     return last_ms;
 }
 
-static void primary_tick(struct loop_timer *timer)
+static void primary_tick(struct loop_timer *)
 {
-    (void)timer;
     if (primary.replaced)
         followers_move();
     uint64_t now = loop_now_ms(primary.loop);

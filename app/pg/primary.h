@@ -9,8 +9,6 @@
 #ifndef PG_PRIMARY_H
 #define PG_PRIMARY_H
 
-#include <stdbool.h>
-
 struct connection;
 
 /* Adds a lane's connection to those that follow the primary, or removes it. */

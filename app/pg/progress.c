@@ -24,18 +24,16 @@ static bool is_receiving(const struct connection *c)
            c->heard_ms >= progress.looked_ms;
 }
 
-static uint64_t report_skip(struct pg_job *job)
+static uint64_t report_skip(struct pg_job *)
 {
-    (void)job;
     for (const struct connection *c = primary_followers(); c != NULL; c = LIST_NEXT(c, follower))
         if (is_receiving(c))
             return 0;
     return INTERVAL_MS;
 }
 
-static void report_build(struct pg_job *job, struct pg_params *params)
+static void report_build(struct pg_job *, struct pg_params *params)
 {
-    (void)job;
     pg_array_begin(params, PG_TEXT);
     for (const struct connection *c = primary_followers(); c != NULL; c = LIST_NEXT(c, follower)) {
         if (!is_receiving(c))
@@ -48,10 +46,8 @@ static void report_build(struct pg_job *job, struct pg_params *params)
     progress.looked_ms = loop_now_ms(progress.loop);
 }
 
-static uint64_t report_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t report_done(struct pg_job *, const struct pg_outcome *)
 {
-    (void)job;
-    (void)outcome;
     return pg_periodic_every(&progress.periodic, INTERVAL_MS);
 }
 

@@ -9,7 +9,6 @@
 #include "base/settings.h"
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct session {

@@ -9,9 +9,8 @@
 
 enum { OLDEST_SERVER = 140000 }; /* as PQserverVersion() counts */
 
-static void connect_notice(void *ignored, const PGresult *r)
+static void connect_notice(void *, const PGresult *r)
 {
-    (void)ignored;
     const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
     logger_info("database", "%s", text != NULL ? text : "(no text)");
 }

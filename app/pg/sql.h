@@ -10,21 +10,21 @@
 
 /* Connects to the configured database, and refuses a server that is too old. NULL with err, which
  * holds no secret. With `patient`, it waits its turn in a full pooler. */
-MUST_CHECK PGconn *sql_connect(const struct settings *settings, bool patient, struct err *err);
+[[nodiscard]] PGconn *sql_connect(const struct settings *settings, bool patient, struct err *err);
 
 /* Runs SQL without rows of interest. With params NULL it may hold several statements. */
 bool sql_run(PGconn *pg, const char *sql, int count, const char *const *params, struct err *err);
 
 /* The same, with the rows of the last statement. NULL with err; the caller clears the result. */
-MUST_CHECK PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
-                              struct err *err);
+[[nodiscard]] PGresult *sql_rows(PGconn *pg, const char *sql, int count, const char *const *params,
+                                 struct err *err);
 
 /* Begins a transaction that is READ COMMITTED, durable, free to take long and has the formats of
  * session.h, whatever the database's defaults are. Every write of queenctl belongs in one.
  * PostgreSQL ends it if the program is silent for 15 s, so that a frozen one loses its locks. */
-MUST_CHECK bool sql_begin(PGconn *pg, struct err *err);
+[[nodiscard]] bool sql_begin(PGconn *pg, struct err *err);
 
 /* Runs a query for one integer. NULL or no row gives 0. */
-MUST_CHECK bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err);
+[[nodiscard]] bool sql_number(PGconn *pg, const char *sql, int64_t *out, struct err *err);
 
 #endif

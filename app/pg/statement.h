@@ -9,7 +9,7 @@ void statement_start(struct connection *c);
 
 /* Takes the results that are complete, and ends the job after the last one. Returns true when the
  * answer to the session's set-up is complete instead. */
-MUST_CHECK bool statement_read(struct connection *c);
+[[nodiscard]] bool statement_read(struct connection *c);
 
 /* Drops what the server has said so far. */
 void statement_forget(struct connection *c);

@@ -5,6 +5,6 @@
 #include "base/err.h"
 
 /* Starts a detached thread that takes no signals: they are for the thread that runs the loop. */
-MUST_CHECK bool thread_start(void *(*run)(void *), void *arg);
+[[nodiscard]] bool thread_start(void *(*run)(void *), void *arg);
 
 #endif

@@ -5,7 +5,7 @@
 #include "pool/pool.h"
 
 /* Ends a drain, and starts the first workers. A default number is fitted to the database. */
-MUST_CHECK bool change_start(struct pool *pool, struct generation *next, struct err *err);
+[[nodiscard]] bool change_start(struct pool *pool, struct generation *next, struct err *err);
 
 /* Accepts one client, carries out its command and answers it. */
 void change_serve(struct pool *pool);

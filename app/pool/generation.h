@@ -23,7 +23,7 @@ struct generation {
 };
 
 /* Reads the settings files over the environment that the process was started with. */
-MUST_CHECK bool generation_load(struct generation *out, struct err *err);
+[[nodiscard]] bool generation_load(struct generation *out, struct err *err);
 void generation_copy(struct generation *out, const struct generation *from);
 void generation_free(struct generation *g);
 
@@ -34,7 +34,7 @@ void generation_enter(const struct generation *g);
 void generation_exec_replaced(const struct generation *g, const char *const *argv);
 
 /* Sets the size from a number that the operator wrote. */
-MUST_CHECK bool generation_resize(struct generation *g, const char *count, struct err *err);
+[[nodiscard]] bool generation_resize(struct generation *g, const char *count, struct err *err);
 
 /* Fits a provisional size to the connections that PostgreSQL has: a worker without connections
  * fails its share of the requests. If PostgreSQL does not answer, it is 1 and stays provisional.
@@ -46,7 +46,7 @@ void generation_fit(struct generation *g, PGconn *pg, size_t running, struct err
 void generation_record_size(const struct generation *g);
 
 /* Fails, naming them, when the two differ in settings that only a full restart can change. */
-MUST_CHECK bool generation_may_follow(const struct generation *next, const struct generation *now,
-                                      struct err *err);
+[[nodiscard]] bool generation_may_follow(const struct generation *next,
+                                         const struct generation *now, struct err *err);
 
 #endif

@@ -40,7 +40,7 @@ struct pool {
 };
 
 /* Takes over the signals and makes the sockets in the run directory. */
-MUST_CHECK bool pool_open(struct pool *pool, const char *run_dir, struct err *err);
+[[nodiscard]] bool pool_open(struct pool *pool, const char *run_dir, struct err *err);
 
 /* Handles one round of events. True when fd (-1 for none) is readable. A timeout of -1 waits
  * until the watchdog's next look. */
@@ -48,14 +48,14 @@ bool pool_step(struct pool *pool, int fd, int timeout_ms);
 
 /* Starts the workers of next and, once all are ready, retires the current ones and swaps the two
  * generations. After a failure the current workers keep serving. */
-MUST_CHECK bool pool_replace(struct pool *pool, struct generation *next, struct err *err);
+[[nodiscard]] bool pool_replace(struct pool *pool, struct generation *next, struct err *err);
 
 /* Makes the retiring workers answer their parked polls now, and waits until they have ended. */
 void pool_end_retiring(struct pool *pool);
 
 /* Runs a program from the pool's own directory to its end, with its output on a descriptor. */
-MUST_CHECK bool pool_run(struct pool *pool, const struct generation *g, const char *const *argv,
-                         int output, struct err *err);
+[[nodiscard]] bool pool_run(struct pool *pool, const struct generation *g, const char *const *argv,
+                            int output, struct err *err);
 
 size_t pool_count(const struct pool *pool, enum child_state state);
 

@@ -62,30 +62,30 @@ struct board_terms {
 
 /* Takes the partition that has been claimable for longest. trust_ms: how old the last answer of
  * PostgreSQL may be. */
-MUST_CHECK struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t trust_ms,
-                                        struct board_terms terms);
+[[nodiscard]] struct board_turn board_take(struct shm *shm, struct board_key key, uint32_t trust_ms,
+                                           struct board_terms terms);
 
 /* Nothing is left for the key in the partition and nobody has it, as far as is known here: the next
  * message that is pushed there can be had at once. */
-MUST_CHECK bool board_is_drained(struct shm *shm, struct board_key key,
-                                 const struct uuid *partition);
+[[nodiscard]] bool board_is_drained(struct shm *shm, struct board_key key,
+                                    const struct uuid *partition);
 
 /* Whether the board serves the key and would name no partition now, or its last search was empty.
  */
-MUST_CHECK bool board_is_idle(struct shm *shm, struct board_key key);
+[[nodiscard]] bool board_is_idle(struct shm *shm, struct board_key key);
 
 /* Whether a claim is on its way, which may find more work than the board knows of. */
-MUST_CHECK bool board_awaits_claim(struct shm *shm, struct board_key key);
+[[nodiscard]] bool board_awaits_claim(struct shm *shm, struct board_key key);
 
 /* Whether board_take() would name a partition now. */
-MUST_CHECK bool board_has_ready(struct shm *shm, struct board_key key);
+[[nodiscard]] bool board_has_ready(struct shm *shm, struct board_key key);
 
 /* Whether a leased partition may be leased again as soon as its batch is acked: it has more, no
  * other has been ready for long, and PostgreSQL need not be asked for others. If no other is ready,
  * nobody else may be waiting: neither by board_want() within trust_ms, nor as the caller knows. */
-MUST_CHECK bool board_may_continue(struct shm *shm, struct board_key key,
-                                   const struct uuid *partition, uint32_t trust_ms,
-                                   bool others_wait);
+[[nodiscard]] bool board_may_continue(struct shm *shm, struct board_key key,
+                                      const struct uuid *partition, uint32_t trust_ms,
+                                      bool others_wait);
 
 /* A pop that can only claim a free partition has found the key's work held. Queue 0: that of any
  * key. */
@@ -107,8 +107,8 @@ struct board_jobs_claim {
     bool named;        /* board_take() had named the partition for it */
 };
 /* Returns whether it shows a backlog that other polls have not been woken for. */
-MUST_CHECK bool board_jobs_claimed(struct shm *shm, struct board_key key,
-                                   const struct board_jobs_claim *claim);
+[[nodiscard]] bool board_jobs_claimed(struct shm *shm, struct board_key key,
+                                      const struct board_jobs_claim *claim);
 /* A taken partition was not needed: it is the next again, unless it is the turn of jobs. */
 void board_returned(struct shm *shm, struct board_key key, const struct uuid *partition);
 /* The claim of a taken partition brought nothing. */
@@ -158,18 +158,18 @@ void board_written(struct shm *shm, uint64_t queue);
 
 /* For the keeper: whether pops have lately asked for idle_trust_ms; and that it has announced all
  * pushes between two times of clock_mono_us(). */
-MUST_CHECK bool board_needs_watch(struct shm *shm);
+[[nodiscard]] bool board_needs_watch(struct shm *shm);
 void board_watched(struct shm *shm, uint64_t from_us, uint64_t upto_us);
 
 /* For the keeper: whether pops have lately left it to the board which of their queues have work.
  * They need the other hosts' hints even if no poll waits, or they would pass over a queue that
  * goes first. */
-MUST_CHECK bool board_serves_lists(struct shm *shm);
+[[nodiscard]] bool board_serves_lists(struct shm *shm);
 
 /* For polls by labels (worker/pop/wait/pop_label_watch.h). A worker keeps a list of queues for so
  * many ms without a poll, and until then every worker gets wake-ups. */
 void board_keep_labels(struct shm *shm, uint32_t ms);
-MUST_CHECK bool board_keeps_labels(struct shm *shm);
+[[nodiscard]] bool board_keeps_labels(struct shm *shm);
 /* Counts the queues that this host has deleted. */
 void board_count_deletion(struct shm *shm);
 uint64_t board_deletions(struct shm *shm);

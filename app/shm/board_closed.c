@@ -9,7 +9,7 @@ static struct uuid search_id(const struct board_list *list)
 {
     struct uuid id;
     uint64_t words[] = {list->key.group, list->key.queue ^ list->key.group};
-    _Static_assert(sizeof words == sizeof id.bytes, "an id has two words");
+    static_assert(sizeof words == sizeof id.bytes, "an id has two words");
     memcpy(id.bytes, words, sizeof words);
     return id;
 }

@@ -68,7 +68,7 @@ struct board_head {
     _Atomic uint64_t labels_kept_until, deletions;
     _Atomic uint64_t lists_served; /* see board_serves_lists() */
 };
-_Static_assert(sizeof(struct board_head) <= SHM_ALIGN, "the shards follow it");
+static_assert(sizeof(struct board_head) <= SHM_ALIGN, "the shards follow it");
 
 static inline struct board_head *board_head(const struct shm *shm)
 {
@@ -82,7 +82,7 @@ struct board_shard {
     uint32_t fresh_lists, fresh_entries; /* from here on never used since the shard was emptied */
     uint64_t swept;
     uint64_t taken, missed, asked, overflows, emptied;
-    _Alignas(SHM_ALIGN) char room[]; /* see board_shard_enter() */
+    alignas(SHM_ALIGN) char room[]; /* see board_shard_enter() */
 };
 
 /* A shard, locked. */

@@ -59,7 +59,7 @@ struct dedup_record {   /* three cache lines */
 };
 
 struct dedup_shard {
-    _Alignas(SHM_ALIGN) pthread_mutex_t lock;
+    alignas(SHM_ALIGN) pthread_mutex_t lock;
     _Atomic bool changing;  /* a record is half-written */
     _Atomic uint64_t parts; /* bit i: part i of the records has memory */
     uint64_t born;

@@ -78,7 +78,7 @@ struct dedup_want {
 };
 /* A partition that the index was found to be behind on; false: none. Each is handed out once, until
  * it is found to be behind again. */
-MUST_CHECK bool dedup_wanted(struct shm *shm, struct dedup_want *out);
+[[nodiscard]] bool dedup_wanted(struct shm *shm, struct dedup_want *out);
 /* These hashes stand right above what the want says is known; the last was created at created_us.
  * The partition is wanted again. */
 void dedup_learn_above(struct shm *shm, const struct dedup_want *want, struct slice hashes,

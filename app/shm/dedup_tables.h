@@ -52,9 +52,9 @@ void dedup_tables_make_room(struct shm *shm);
  * Stores that the row at offset `first` and those that follow have these hashes, at most
  * DEDUP_STEP. created_us: none of the rows was created later. Returns the number of the table; 0:
  * some found no room. */
-MUST_CHECK uint64_t dedup_tables_store(const struct shm *shm, uint64_t partition, int64_t first,
-                                       const struct txn_hash *hashes, size_t count,
-                                       int64_t created_us);
+[[nodiscard]] uint64_t dedup_tables_store(const struct shm *shm, uint64_t partition, int64_t first,
+                                          const struct txn_hash *hashes, size_t count,
+                                          int64_t created_us);
 
 struct dedup_match {
     uint32_t item;   /* index of the hash */
@@ -62,9 +62,9 @@ struct dedup_match {
 };
 /* Finds at most DEDUP_STEP hashes. Returns the number of matches, ordered by item; more than `max`:
  * those beyond are not told. */
-MUST_CHECK size_t dedup_tables_find(const struct shm *shm, uint64_t partition,
-                                    const struct txn_hash *hashes, size_t count,
-                                    struct dedup_match *matches, size_t max);
+[[nodiscard]] size_t dedup_tables_find(const struct shm *shm, uint64_t partition,
+                                       const struct txn_hash *hashes, size_t count,
+                                       struct dedup_match *matches, size_t max);
 
 /* Gives back what has left every window, and opens the next table before it is needed. */
 void dedup_tables_tend(struct shm *shm);

@@ -10,7 +10,6 @@
 #include "base/uuid.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Worker to flusher: advance one cursor. Followed by group_length bytes of group name.
@@ -86,7 +85,7 @@ struct wake_detail {
     struct uuid partition;
     int64_t last;
 };
-_Static_assert(sizeof(struct wake_detail) == sizeof(struct wake_record), "it takes one's place");
+static_assert(sizeof(struct wake_detail) == sizeof(struct wake_record), "it takes one's place");
 
 /* A record with a partition and no group tells only of new messages. */
 static inline bool wake_is_push(uint64_t partition, uint64_t group)
@@ -130,7 +129,7 @@ void fifo_path_wake(const char *run_dir, uint32_t slot, char *out, size_t size);
 /* Makes the FIFO if needed (0600) and opens the reading end, non-blocking. The descriptor is
  * opened O_RDWR so that the last writer's close is no end of file; what an earlier reader left in
  * the FIFO is read by this one. -1 with err. */
-MUST_CHECK int fifo_open_reader(const char *path, struct err *err);
+[[nodiscard]] int fifo_open_reader(const char *path, struct err *err);
 
 /* Whether the name of a FIFO that this process reads is gone: no writer that comes later finds it.
  */
@@ -142,6 +141,6 @@ int fifo_open_writer(const char *path);
 enum fifo_result { FIFO_DONE, FIFO_FULL, FIFO_GONE };
 /* One atomic write of at most PIPE_BUF bytes; the process ignores SIGPIPE. FIFO_GONE: no reader any
  * more; close and reopen. */
-MUST_CHECK enum fifo_result fifo_write(int fd, const void *record, size_t n);
+[[nodiscard]] enum fifo_result fifo_write(int fd, const void *record, size_t n);
 
 #endif

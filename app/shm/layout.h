@@ -31,7 +31,7 @@ enum {
     TENANT_CELLS = 128, /* of each kind in a bucket */
 };
 
-_Static_assert(SLOT_COUNTERS <= COUNTER_ROOM / 2, "raise COUNTER_ROOM well before it runs out");
+static_assert(SLOT_COUNTERS <= COUNTER_ROOM / 2, "raise COUNTER_ROOM well before it runs out");
 
 struct slot_cell {
     /* Written under the table's lock, read without it. `kind` is written last on claim. */
@@ -44,9 +44,9 @@ struct slot_cell {
     _Atomic uint64_t lists_asked_ms;
     /* See sources.h. They lie in padding too, and only the keeper's slot uses them. */
     _Atomic uint64_t sources[SOURCE_WORDS];
-    _Alignas(SHM_ALIGN) struct slot_counters counters; /* the rest of their room follows */
+    alignas(SHM_ALIGN) struct slot_counters counters; /* the rest of their room follows */
 };
-_Static_assert(offsetof(struct slot_cell, counters) == SHM_ALIGN, "the padding has run out");
+static_assert(offsetof(struct slot_cell, counters) == SHM_ALIGN, "the padding has run out");
 
 /* What dead owners have counted. There are two copies, so that adding a slot's counters to them
  * is one atomic store of `fold`: low bit = which copy is valid; the rest = 1 + index of the slot
@@ -116,14 +116,14 @@ struct shm_header {
     _Atomic uint64_t maintenance; /* maintenance.h */
     uint32_t registry_given_mb;   /* what /dev/shm had room for, of the geometry's */
     char run_dir[PATH_MAX];
-    _Alignas(SHM_ALIGN) struct route_stats routes[ROUTE_STATS_CELLS];
+    alignas(SHM_ALIGN) struct route_stats routes[ROUTE_STATS_CELLS];
     _Atomic uint64_t refusals[REQUEST_CLASSES][REFUSAL_REASONS];
     _Atomic uint64_t refusal_votes[REFUSAL_VOTE_CELLS];
     struct spool_order spool;
     struct lease_index leases;
     struct tenant_bucket tenants[TENANT_BUCKETS];
     struct space_cell space;
-    _Alignas(SHM_ALIGN) char end[];
+    alignas(SHM_ALIGN) char end[];
 };
 
 struct shm {
@@ -188,8 +188,8 @@ size_t shm_room(const struct shm *shm);
 /* Gives a part of the mapping memory, zeroed unless it had some. False: there is no room. Memory
  * that was not reserved must not be touched, not even be read: with a full /dev/shm that ends the
  * process (SIGBUS). */
-MUST_CHECK bool shm_reserve(const struct shm *shm, const void *part, size_t bytes);
+[[nodiscard]] bool shm_reserve(const struct shm *shm, const void *part, size_t bytes);
 /* Takes it back; whole pages only. False: this system cannot, the memory stays as it is. */
-MUST_CHECK bool shm_give_back(const struct shm *shm, const void *part, size_t bytes);
+[[nodiscard]] bool shm_give_back(const struct shm *shm, const void *part, size_t bytes);
 
 #endif

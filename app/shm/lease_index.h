@@ -14,6 +14,6 @@ uint64_t lease_index_key(struct slice lease_id, struct slice scope);
 void lease_index_put(struct shm *shm, uint64_t key, struct slice group, struct slice partitions);
 
 /* Fills `partitions` with all that were put. False if any of them has been overwritten. */
-MUST_CHECK bool lease_index_find(struct shm *shm, uint64_t key, struct buf *partitions);
+[[nodiscard]] bool lease_index_find(struct shm *shm, uint64_t key, struct buf *partitions);
 
 #endif

@@ -3,7 +3,6 @@
 #ifndef SHM_PROCESS_H
 #define SHM_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -40,21 +40,21 @@ struct registry_shard {
     uint64_t swept_at_ms; /* clock_mono_ms() */
     uint64_t ring_written; /* bytes, ever */
     uint64_t inserts, hits, misses, evictions, expired, emptied;
-    _Alignas(SHM_ALIGN) uint32_t buckets[]; /* capacity of them: 1 + first entry, 0 = none */
+    alignas(SHM_ALIGN) uint32_t buckets[]; /* capacity of them: 1 + first entry, 0 = none */
     /* then `capacity` entries */
 };
 
 static size_t shard_entries_at(uint32_t capacity)
 {
     size_t at = sizeof(struct registry_shard) + capacity * sizeof(uint32_t);
-    return (at + _Alignof(struct registry_entry) - 1) / _Alignof(struct registry_entry) *
-           _Alignof(struct registry_entry);
+    return (at + alignof(struct registry_entry) - 1) / alignof(struct registry_entry) *
+           alignof(struct registry_entry);
 }
 
 uint32_t registry_shard_entries(size_t shard_size)
 {
     size_t room = shard_size - shard_size / RING_SHARE - sizeof(struct registry_shard) -
-                  _Alignof(struct registry_entry);
+                  alignof(struct registry_entry);
     return (uint32_t)(room / (sizeof(struct registry_entry) + sizeof(uint32_t)));
 }
 

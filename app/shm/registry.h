@@ -34,16 +34,16 @@ void registry_put(struct shm *shm, const struct uuid *partition_id, struct slice
 /* The three hit conditions: an entry for (partition, group), its lease is lease_id, its fingerprint
  * is `fingerprint` (the caller has checked that every item is completed). On a hit the entry is
  * removed and copied out. Otherwise nothing changes: the caller's SQL path calls registry_drop. */
-MUST_CHECK bool registry_take(struct shm *shm, const struct uuid *partition_id, struct slice group,
-                              const struct uuid *lease_id, const struct txn_hash *fingerprint,
-                              struct registry_batch *out);
+[[nodiscard]] bool registry_take(struct shm *shm, const struct uuid *partition_id,
+                                 struct slice group, const struct uuid *lease_id,
+                                 const struct txn_hash *fingerprint, struct registry_batch *out);
 
 /* The same for an ack that may also name, in order, the messages after those acked so far. The
  * entry is removed with the batch's last message. */
-MUST_CHECK bool registry_take_part(struct shm *shm, const struct uuid *partition_id,
-                                   struct slice group, const struct uuid *lease_id,
-                                   const struct txn_hash *fingerprint, struct slice hashes,
-                                   struct registry_batch *out, struct registry_part *part);
+[[nodiscard]] bool registry_take_part(struct shm *shm, const struct uuid *partition_id,
+                                      struct slice group, const struct uuid *lease_id,
+                                      const struct txn_hash *fingerprint, struct slice hashes,
+                                      struct registry_batch *out, struct registry_part *part);
 
 /* Any SQL-path outcome for the key ends its entry (only when it is lease_id's; NULL = whosever). */
 void registry_drop(struct shm *shm, const struct uuid *partition_id, struct slice group,

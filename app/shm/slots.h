@@ -27,7 +27,8 @@ struct slot {
 
 /* Takes a free slot (or one whose owner is dead); workers take one of settings->worker_slots, the
  * flusher and the keeper have one each and taking it while a live process holds it is an error. */
-MUST_CHECK bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out, struct err *err);
+[[nodiscard]] bool slot_claim(struct shm *shm, enum slot_kind kind, struct slot *out,
+                              struct err *err);
 void slot_release(struct slot *slot);
 
 /* Writes the heartbeat, and what the process has used so far; call it every SLOT_HEARTBEAT_MS, from
@@ -49,7 +50,7 @@ struct slot_info {
     bool alive;
 };
 /* Copies the state of slot `index`; false behind the last. No lock: its holder may be frozen. */
-MUST_CHECK bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out);
+[[nodiscard]] bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out);
 
 enum { SLOT_MOST_WORKERS = 1024 }; /* the limit of QUEEN_WORKER_SLOTS */
 

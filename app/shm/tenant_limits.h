@@ -6,11 +6,11 @@
 #include "shm/slots.h"
 
 /* False: over the rate. A tenant that was idle may send a second's worth at once. */
-MUST_CHECK bool tenant_take_request(struct shm *shm, uint64_t tenant, uint64_t per_second,
-                                    uint64_t now_us);
+[[nodiscard]] bool tenant_take_request(struct shm *shm, uint64_t tenant, uint64_t per_second,
+                                       uint64_t now_us);
 
 /* False: the tenant has `limit` polls. Those of a worker that died end when its slot is swept. */
-MUST_CHECK bool tenant_add_poll(const struct slot *slot, uint64_t tenant, uint64_t limit);
+[[nodiscard]] bool tenant_add_poll(const struct slot *slot, uint64_t tenant, uint64_t limit);
 void tenant_remove_poll(const struct slot *slot, uint64_t tenant);
 
 #endif

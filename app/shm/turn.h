@@ -8,15 +8,15 @@
 
 /* partition: a hash of its names; partitions whose hashes collide share a turn. False: another
  * worker has it, and will wake this one with what turn_end() returns. */
-MUST_CHECK bool turn_begin(struct shm *shm, uint64_t partition, const struct slot *slot);
+[[nodiscard]] bool turn_begin(struct shm *shm, uint64_t partition, const struct slot *slot);
 /* Takes it from whoever has it. */
 void turn_seize(struct shm *shm, uint64_t partition, const struct slot *slot);
 /* Returns the slots of workers that wait for it: bit n for slots n, n + 64, ... When there are any,
  * one of them is next, and the caller waits like them. */
-MUST_CHECK uint64_t turn_end(struct shm *shm, uint64_t partition, const struct slot *slot);
+[[nodiscard]] uint64_t turn_end(struct shm *shm, uint64_t partition, const struct slot *slot);
 
 /* Records that this worker did some kind of work. True when another worker did it last. Takes no
  * turn. */
-MUST_CHECK bool turn_alternates(struct shm *shm, unsigned kind, const struct slot *slot);
+[[nodiscard]] bool turn_alternates(struct shm *shm, unsigned kind, const struct slot *slot);
 
 #endif

@@ -5,7 +5,6 @@
 #ifndef SHM_UPGRADE_H
 #define SHM_UPGRADE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

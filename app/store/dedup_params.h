@@ -15,7 +15,7 @@ void dedup_put_suspects(const struct dedup_suspects *suspects, struct pg_params 
 /* Reads the columns partition_id, base_offset, created_at, accepted, told, unknown_at and behind,
  * from `column` on. False: there is nothing to note. news->told is valid as long as the result. */
 enum { DEDUP_NEWS_COLUMNS = 7 };
-MUST_CHECK bool dedup_news_read(const PGresult *r, int row, int column, struct dedup_news *news);
+[[nodiscard]] bool dedup_news_read(const PGresult *r, int row, int column, struct dedup_news *news);
 
 /* Whether the same columns say that the partition's queue has no dedup window. */
 bool dedup_news_is_bare(const PGresult *r, int row, int column);

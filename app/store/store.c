@@ -10,8 +10,8 @@ enum {
     STATUS_CONFLICT = 4,
 };
 
-_Static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
-               "the news are the last columns");
+static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
+              "the news are the last columns");
 
 static const struct dedup_vouch no_vouch = {.from = 0, .upto = -1};
 

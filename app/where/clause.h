@@ -16,7 +16,8 @@ struct clause {
 
 /* Appends an empty condition to `where`, and returns a clause that consists of it. NULL, with err,
  * at the limit. */
-MUST_CHECK struct clause *clause_begin(struct where *where, struct arena *arena, struct err *err);
+[[nodiscard]] struct clause *clause_begin(struct where *where, struct arena *arena,
+                                          struct err *err);
 
 /* Returns `right` if `left` is NULL. */
 struct clause *clause_join(enum clause_kind kind, const struct clause *left, struct clause *right,
@@ -26,6 +27,6 @@ struct clause *clause_join(enum clause_kind kind, const struct clause *left, str
 const char *clause_kind_name(enum clause_kind kind);
 
 /* Fails if something at this depth, where the outermost is 0, may not open another level. */
-MUST_CHECK bool clause_check_depth(size_t depth, struct err *err);
+[[nodiscard]] bool clause_check_depth(size_t depth, struct err *err);
 
 #endif

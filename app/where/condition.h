@@ -38,8 +38,8 @@ struct condition {
 };
 
 /* Sets the operator, once the field is set. With `after_not`, it must be a word. */
-MUST_CHECK bool condition_set_op(struct condition *condition, struct slice name, bool after_not,
-                                 struct err *err);
+[[nodiscard]] bool condition_set_op(struct condition *condition, struct slice name, bool after_not,
+                                    struct err *err);
 
 const char *condition_op_name(const struct condition *condition);
 
@@ -49,8 +49,8 @@ bool condition_op_is_word(const struct condition *condition);
 /* Copies a value, once the operator is set. It becomes an element of `array`, or an operand if that
  * is NULL. An array begins empty. Returns NULL, with err, at a limit and for an operand that can
  * never match. */
-MUST_CHECK struct operand *condition_add_value(struct condition *condition, struct operand *array,
-                                               struct where_value value, struct arena *arena,
-                                               struct err *err);
+[[nodiscard]] struct operand *condition_add_value(struct condition *condition,
+                                                  struct operand *array, struct where_value value,
+                                                  struct arena *arena, struct err *err);
 
 #endif

@@ -27,14 +27,14 @@ struct field {
 
 /* Reads a field in which only dots have a meaning: spaces and quotes are part of a step. The steps
  * are copied into the arena. */
-MUST_CHECK bool field_parse(struct slice text, struct arena *arena, struct field *out,
-                            struct err *err);
+[[nodiscard]] bool field_parse(struct slice text, struct arena *arena, struct field *out,
+                               struct err *err);
 
 /* For a parser that finds the steps itself: begin with the first word, add each step, and end. */
-MUST_CHECK bool field_begin(struct slice word, struct field *out, struct err *err);
-MUST_CHECK bool field_add_step(struct field *field, struct slice step, struct arena *arena,
-                               struct err *err);
-MUST_CHECK bool field_end(const struct field *field, struct err *err);
+[[nodiscard]] bool field_begin(struct slice word, struct field *out, struct err *err);
+[[nodiscard]] bool field_add_step(struct field *field, struct slice step, struct arena *arena,
+                                  struct err *err);
+[[nodiscard]] bool field_end(const struct field *field, struct err *err);
 
 const char *field_root_name(const struct field *field);
 
@@ -48,7 +48,7 @@ bool field_can_partition(const struct field *field);
 /* The partition that the field names: a non-empty string, or a number as decimal_plain() writes it.
  * False for any other value, a missing field, and a string with NUL or a lone surrogate. The caller
  * checks the name's length. The result points into the message or the arena. */
-MUST_CHECK bool field_partition(const struct field *field, const struct where_message *message,
-                                struct arena *scratch, struct slice *out);
+[[nodiscard]] bool field_partition(const struct field *field, const struct where_message *message,
+                                   struct arena *scratch, struct slice *out);
 
 #endif

@@ -7,6 +7,6 @@
 /* Whether the byte can be part of a word, or of a step without quotes. */
 bool text_form_is_bare(char byte);
 
-MUST_CHECK bool text_form_check_length(const struct where *where, struct err *err);
+[[nodiscard]] bool text_form_check_length(const struct where *where, struct err *err);
 
 #endif

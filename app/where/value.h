@@ -20,6 +20,6 @@ static inline struct where_value where_value_decode(struct json_value json, stru
 bool where_string_is(struct json_value string, struct slice bytes, struct arena *scratch);
 
 /* Refuses text that PostgreSQL cannot store. */
-MUST_CHECK bool where_check_storable(struct slice text, struct err *err);
+[[nodiscard]] bool where_check_storable(struct slice text, struct err *err);
 
 #endif

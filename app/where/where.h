@@ -42,10 +42,10 @@ struct where {
  * blank text are no condition. The result lives in the arena, and does not point into the input. An
  * error begins with "at character N" (from 1) or "at index N" (from 0) if one place of a text or a
  * list is at fault, and never quotes a value of the input. */
-MUST_CHECK bool where_parse(struct json_value value, struct arena *arena, struct where *out,
-                            struct err *err);
-MUST_CHECK bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
-                                 struct err *err);
+[[nodiscard]] bool where_parse(struct json_value value, struct arena *arena, struct where *out,
+                               struct err *err);
+[[nodiscard]] bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
+                                    struct err *err);
 
 /* Appends the text form that answers show; nothing for no condition. */
 void where_write(const struct where *where, struct buf *out);

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 
 /* Appends the decoded bytes; false, with nothing appended, when the text is not base64. */
-MUST_CHECK bool base64_decode(struct slice text, struct buf *out);
+[[nodiscard]] bool base64_decode(struct slice text, struct buf *out);
 
 /* Appends the text. */
 void base64_encode(struct slice bytes, struct buf *out);

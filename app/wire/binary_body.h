@@ -39,7 +39,7 @@ enum binary_kind binary_body_kind(struct slice body);
 size_t binary_body_stated_bytes(struct slice body);
 
 /* The body's kind must not be BINARY_NONE. Nothing is unpacked beyond the limits. */
-MUST_CHECK bool binary_body_read(struct slice body, struct binary_limits limits,
-                                 struct arena *arena, struct binary_body *out, struct err *err);
+[[nodiscard]] bool binary_body_read(struct slice body, struct binary_limits limits,
+                                    struct arena *arena, struct binary_body *out, struct err *err);
 
 #endif

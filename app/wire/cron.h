@@ -28,7 +28,7 @@ struct cron {
 
 /* False if the expression is invalid or never fires. The error begins with "cron: " and names the
  * field. */
-MUST_CHECK bool cron_parse(struct slice text, struct cron *out, struct err *err);
+[[nodiscard]] bool cron_parse(struct slice text, struct cron *out, struct err *err);
 
 /* The first matching minute after `wall`. Both are readings of a clock, counted as if it were UTC.
  */

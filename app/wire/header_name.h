@@ -9,6 +9,6 @@
 struct slice header_name_fold(struct arena *arena, struct slice name);
 
 /* Checks the length and the characters of a folded name. */
-MUST_CHECK bool header_name_check(struct slice name, struct err *err);
+[[nodiscard]] bool header_name_check(struct slice name, struct err *err);
 
 #endif

@@ -8,6 +8,6 @@
 #include <stdint.h>
 
 /* Writes text.n / 2 bytes. Either letter case; false on an odd length or another character. */
-MUST_CHECK bool hex_decode(struct slice text, uint8_t *out);
+[[nodiscard]] bool hex_decode(struct slice text, uint8_t *out);
 
 #endif

@@ -5,7 +5,7 @@
 
 enum { INPUT_WARNING_BYTES = 256 };
 
-static _Thread_local struct input *current;
+static thread_local struct input *current;
 
 void input_set_current(struct input *input)
 {

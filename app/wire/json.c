@@ -230,7 +230,7 @@ static bool json_scan_scalar(struct json_scan *s)
 }
 
 /* Which of the open containers are objects; one bit a level. */
-_Static_assert(JSON_MAX_DEPTH % 64 == 0, "whole words");
+static_assert(JSON_MAX_DEPTH % 64 == 0, "whole words");
 struct json_nesting {
     uint64_t bits[JSON_MAX_DEPTH / 64];
     size_t depth;

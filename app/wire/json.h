@@ -33,11 +33,11 @@ struct json_value {
  * control characters in strings, depth, nothing but white space after the value. On failure err
  * says what was found and at which line and column (both from 1; columns count bytes). Does not
  * recurse. */
-MUST_CHECK bool json_validate(struct slice text, struct json_value *out, struct err *err);
+[[nodiscard]] bool json_validate(struct slice text, struct json_value *out, struct err *err);
 
 /* The same. On failure, *fault is the offset of that place. */
-MUST_CHECK bool json_validate_at(struct slice text, struct json_value *out, size_t *fault,
-                                 struct err *err);
+[[nodiscard]] bool json_validate_at(struct slice text, struct json_value *out, size_t *fault,
+                                    struct err *err);
 
 /* The value of a text that was validated earlier, without a scan. A blank text is JSON_ABSENT. */
 struct json_value json_of_valid(struct slice text);
@@ -61,14 +61,14 @@ struct json_field {
     const char *name;
     struct json_value *out; /* NULL: the member is known but not wanted */
 };
-MUST_CHECK bool json_pick(struct json_value object, const struct json_field *fields, size_t count,
-                          struct err *err);
+[[nodiscard]] bool json_pick(struct json_value object, const struct json_field *fields,
+                             size_t count, struct err *err);
 
 /* The same for the next element of an array, which json_more() says is there: one walk over its
  * bytes instead of two. On success the iterator is behind it. *unmatched is the element
  * if it has a member that is not listed, else JSON_ABSENT. */
-MUST_CHECK bool json_next_match(struct json_iter *it, const struct json_field *fields, size_t count,
-                                struct json_value *unmatched, struct err *err);
+[[nodiscard]] bool json_next_match(struct json_iter *it, const struct json_field *fields,
+                                   size_t count, struct json_value *unmatched, struct err *err);
 
 static inline bool json_more(const struct json_iter *it)
 {
@@ -83,8 +83,8 @@ static inline bool json_present(struct json_value v)
 /* Decodes a string. Without escapes the result points into the text; else it is allocated in the
  * arena. An escaped lone surrogate has no UTF-8 form and is an error, and so is a value of another
  * type. The result may hold NUL. */
-MUST_CHECK bool json_string(struct json_value v, struct arena *arena, struct slice *out,
-                            struct err *err);
+[[nodiscard]] bool json_string(struct json_value v, struct arena *arena, struct slice *out,
+                               struct err *err);
 
 /* Decodes a string for comparisons. A lone surrogate becomes the three bytes of its code point,
  * which no valid UTF-8 contains. The value must be a string. */
@@ -100,7 +100,7 @@ unsigned json_unescape(const char **p, const char *end);
 
 /* A number that is a whole number in the int64 range ("1e3" and "5.0" are accepted, as clients'
  * serialisers write them). */
-MUST_CHECK bool json_int64(struct json_value v, int64_t *out);
+[[nodiscard]] bool json_int64(struct json_value v, int64_t *out);
 
 /* Name of a type for error texts: "string", "object", ... */
 const char *json_type_name(enum json_kind type);

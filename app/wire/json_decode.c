@@ -1,6 +1,8 @@
 /* JSON: what the bytes of a validated scalar mean: strings, whole numbers. */
 #include "wire/json.h"
 
+#include <stdckdint.h>
+
 static unsigned json_hex4(const char *p)
 {
     unsigned v = 0;
@@ -142,10 +144,9 @@ static bool json_mantissa(const char **p, const char *end, struct json_decimal *
             continue;
         }
         for (; zeros > 0; zeros--)
-            if (__builtin_mul_overflow(d->n, 10, &d->n))
+            if (ckd_mul(&d->n, d->n, 10))
                 return false;
-        if (__builtin_mul_overflow(d->n, 10, &d->n) ||
-            __builtin_add_overflow(d->n, (uint64_t)(**p - '0'), &d->n))
+        if (ckd_mul(&d->n, d->n, 10) || ckd_add(&d->n, d->n, (uint64_t)(**p - '0')))
             return false;
     }
     d->exponent += zeros;
@@ -183,7 +184,7 @@ bool json_int64(struct json_value v, int64_t *out)
     if (d.exponent < 0)
         return false; /* a fraction is left: n does not end in 0 */
     for (; d.exponent > 0; d.exponent--)
-        if (__builtin_mul_overflow(d.n, 10, &d.n))
+        if (ckd_mul(&d.n, d.n, 10))
             return false;
     if (d.n > (uint64_t)INT64_MAX + negative)
         return false;

@@ -15,8 +15,8 @@ struct recurrence {
 /* With every_s 0, it parses the expression and selects the zone (wire/time_zone.h). So use only the
  * recurrence that was opened last, and call time_zone_release() when done with all of them. The
  * error begins with the name of the field. */
-MUST_CHECK bool recurrence_open(struct recurrence *out, struct slice cron, struct slice zone,
-                                int64_t every_s, struct err *err);
+[[nodiscard]] bool recurrence_open(struct recurrence *out, struct slice cron, struct slice zone,
+                                   int64_t every_s, struct err *err);
 
 /* The first time after `after`. An interval counts from there. */
 time_t recurrence_next(const struct recurrence *r, time_t after);

@@ -10,16 +10,16 @@
 enum { DAY_SECONDS = 86400 };
 
 /* Looks up an abbreviation such as CET, and gives its minutes east of UTC. */
-MUST_CHECK bool time_zone_offset(struct slice abbreviation, int *minutes);
+[[nodiscard]] bool time_zone_offset(struct slice abbreviation, int *minutes);
 
 /* Converts a local time in a zone such as Europe/Rome. False if tzdata has no such zone.
  * The C library takes the zone only from TZ, so no other thread may use the environment meanwhile.
  */
-MUST_CHECK bool time_zone_convert(struct slice zone, struct tm local, time_t *out);
+[[nodiscard]] bool time_zone_convert(struct slice zone, struct tm local, time_t *out);
 
 /* Sets TZ to a zone of tzdata until time_zone_release(), under the same condition. False if there
  * is no such zone. Selecting the same zone again reads no file. */
-MUST_CHECK bool time_zone_select(struct slice zone);
+[[nodiscard]] bool time_zone_select(struct slice zone);
 void time_zone_release(void);
 
 /* Seconds east of UTC in the selected zone. */

@@ -3,6 +3,8 @@
 
 #include "wire/input.h"
 
+#include <stdckdint.h>
+
 void uri_split(struct slice target, struct slice *path, struct slice *query)
 {
     const char *mark = target.n == 0 ? NULL : memchr(target.p, '?', target.n);
@@ -161,8 +163,8 @@ bool uri_param_int(struct slice query, const char *name, int64_t *out, struct er
     p += negative;
     bool ok = *p != '\0';
     for (; ok && *p != '\0'; p++)
-        ok = *p >= '0' && *p <= '9' && !__builtin_mul_overflow(n, 10, &n) &&
-             !__builtin_sub_overflow(n, *p - '0', &n); /* negative: INT64_MIN has no positive */
+        ok = *p >= '0' && *p <= '9' && !ckd_mul(&n, n, 10) &&
+             !ckd_sub(&n, n, *p - '0'); /* negative: INT64_MIN has no positive */
     if (ok && !negative)
         ok = n != INT64_MIN;
     if (!ok)

@@ -59,9 +59,8 @@ static void worker_screen(struct request *r, void *owner)
         routes_screen(owner, r);
 }
 
-static void worker_request(struct request *r, void *owner)
+static void worker_request(struct request *r, void *)
 {
-    (void)owner;
     routes_dispatch(r);
 }
 
@@ -106,9 +105,8 @@ static bool is_own_pool(pid_t sender)
     return sender == getppid() && socket != NULL && strstr(socket, "/" READY_SOCKET) != NULL;
 }
 
-static void worker_signal(struct loop_io *io, uint32_t events)
+static void worker_signal(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct worker_process *p = TABLE_OWNER(io, struct worker_process, signals);
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info || p->w.stopping)

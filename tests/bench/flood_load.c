@@ -57,18 +57,15 @@ static void push_write(struct bench *b, struct buf *out, int partition, int turn
     buf_putc(out, '}');
 }
 
-static void key_write(struct bench *b, struct buf *out, int partition, int turn)
+static void key_write(struct bench *b, struct buf *out, int, int)
 {
-    (void)partition;
-    (void)turn;
     BUF_PUT_LITERAL(out, "{\"ttlSeconds\":3600,\"value\":");
     bench_payload(b, out);
     buf_putc(out, '}');
 }
 
-static void ephemeral_write(struct bench *b, struct buf *out, int partition, int turn)
+static void ephemeral_write(struct bench *b, struct buf *out, int partition, int)
 {
-    (void)turn;
     buf_printf(out,
                "{\"queue\":\"%s-0\",\"partition\":\"p%d\",\"messages\":[{\"payload\":", b->prefix,
                partition);

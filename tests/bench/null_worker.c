@@ -5,10 +5,9 @@
 
 #include <stdlib.h>
 
-static void null_handle(struct request *r, void *owner)
+static void null_handle(struct request *r, void *)
 {
     struct buf body = {0};
-    (void)owner;
     BUF_PUT_LITERAL(&body, "{\"status\":\"queued\"}");
     int status = slice_equal(request_head(r)->method, SLICE_LITERAL("POST")) ? 201 : 200;
     request_answer(r, status, NULL, (struct slice){0}, &body);

@@ -26,10 +26,9 @@ void pace_continue(struct pace *p)
     p->send(p->owner, due);
 }
 
-static void pace_due(struct loop_io *io, uint32_t events)
+static void pace_due(struct loop_io *io, uint32_t)
 {
     uint64_t times;
-    (void)events;
     if (read(io->fd, &times, sizeof times) == sizeof times)
         pace_continue((struct pace *)io);
 }

@@ -1,10 +1,9 @@
 /* get: every connection asks for --target, closed loop: the ceilings of HTTP and FastCGI. */
 #include "bench.h"
 
-static void get_answered(struct client *c, int status, struct slice body)
+static void get_answered(struct client *c, int status, struct slice)
 {
     struct bench *b = c->owner;
-    (void)body;
     if (status == 200)
         bench_done(b, STEP_GET, c->started_us, 0);
     else

@@ -10,9 +10,8 @@ enum { DIGESTS_MAX = 256 };
 static OSSL_PROVIDER *usual;
 static OSSL_ALGORITHM digests[DIGESTS_MAX + 1];
 
-static const OSSL_ALGORITHM *operation_query(void *context, int operation, int *no_cache)
+static const OSSL_ALGORITHM *operation_query(void *, int operation, int *no_cache)
 {
-    (void)context;
     const OSSL_ALGORITHM *all = OSSL_PROVIDER_query_operation(usual, operation, no_cache);
     if (operation != OSSL_OP_DIGEST)
         return all;
@@ -22,13 +21,11 @@ static const OSSL_ALGORITHM *operation_query(void *context, int operation, int *
     return digests;
 }
 
-int OSSL_provider_init(const OSSL_CORE_HANDLE *handle, const OSSL_DISPATCH *in,
-                       const OSSL_DISPATCH **out, void **provctx)
+int OSSL_provider_init(const OSSL_CORE_HANDLE *, const OSSL_DISPATCH *, const OSSL_DISPATCH **out,
+                       void **provctx)
 {
     static const OSSL_DISPATCH functions[] = {
         {OSSL_FUNC_PROVIDER_QUERY_OPERATION, (void (*)(void))operation_query}, {0, NULL}};
-    (void)handle;
-    (void)in;
     usual = OSSL_PROVIDER_load(OSSL_LIB_CTX_new(), "default");
     if (usual == NULL)
         return 0;

@@ -130,7 +130,7 @@ function linters(exempt, released) {
     }, {
         program: 'clang-tidy',
         checks: named(/\.c$/),
-        options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c17', ...C_FLAGS],
+        options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c23', ...C_FLAGS],
         inputs: tidyInputs,
         singly: true,
     }];

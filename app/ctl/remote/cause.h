@@ -7,10 +7,10 @@
 /* Scripts pass the rows of dlq reasons to --reason. A text that is a cause and no reason becomes
  * --cause if it has a placeholder. Without one it only gets a note, so that a purge by a real
  * reason never deletes more. */
-MUST_CHECK bool cause_from_reason(struct client *client, struct options *options);
+[[nodiscard]] bool cause_from_reason(struct client *client, struct options *options);
 
 /* Fails if the broker has ignored --cause, and so selected everything. Only a dead letter shows
  * that, so call it after the count. It keeps client->answer. */
-MUST_CHECK bool cause_was_applied(struct client *client, const struct options *options);
+[[nodiscard]] bool cause_was_applied(struct client *client, const struct options *options);
 
 #endif

@@ -26,10 +26,9 @@ static bool channel_awaits_answer(const struct channel *channel)
     return channel_has_sent(channel) && answer_bytes == 0;
 }
 
-static curl_socket_t channel_open_socket(void *context, curlsocktype purpose,
+static curl_socket_t channel_open_socket(void *context, curlsocktype,
                                          const struct curl_sockaddr *address)
 {
-    (void)purpose;
     struct channel *channel = context;
     if (channel_awaits_answer(channel) && !channel->repeatable) {
         channel->dropped = true;

@@ -4,7 +4,6 @@
 #define CTL_REMOTE_CHANNEL_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 struct channel {
     CURL *curl;

@@ -28,10 +28,8 @@ static size_t client_receive(const char *bytes, size_t size, size_t count, void 
 }
 
 /* libcurl calls this about once a second, and gives up the request unless it returns 0. */
-static int client_progress(void *context, curl_off_t to_receive, curl_off_t received,
-                           curl_off_t to_send, curl_off_t sent)
+static int client_progress(void *, curl_off_t, curl_off_t, curl_off_t, curl_off_t)
 {
-    (void)context, (void)to_receive, (void)received, (void)to_send, (void)sent;
     return interrupt_overdue();
 }
 

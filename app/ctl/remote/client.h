@@ -28,7 +28,7 @@ struct client {
 };
 
 /* Prints the reason on failure. Call client_close() either way. */
-MUST_CHECK bool client_open(struct client *client, const struct options *options);
+[[nodiscard]] bool client_open(struct client *client, const struct options *options);
 void client_close(struct client *client);
 
 /* The broker's address, as --url takes it. It may hold a password; see url.h. */
@@ -63,15 +63,15 @@ void client_path_peek(struct client *client, struct json_object *body);
 
 /* Sends the request, and only once unless it is a GET or a repeat was allowed. True for a 2xx
  * answer in JSON; otherwise client->error says why. */
-MUST_CHECK bool client_send(struct client *client, const char *method, struct slice body);
+[[nodiscard]] bool client_send(struct client *client, const char *method, struct slice body);
 
 /* The same, but prints the error. Releases `body`, which may be NULL. */
-MUST_CHECK bool client_call(struct client *client, const char *method, struct json_object *body);
+[[nodiscard]] bool client_call(struct client *client, const char *method, struct json_object *body);
 
 /* The two halves of client_send(), for a caller that performs the transfer itself. `body` must last
  * until its end. Here a GET is sent only once too, because it may be a pop. */
 CURL *client_prepare(struct client *client, const char *method, struct slice body);
-MUST_CHECK bool client_conclude(struct client *client, CURLcode result);
+[[nodiscard]] bool client_conclude(struct client *client, CURLcode result);
 
 /* Whether the last request may have arrived, and was not refused. */
 bool client_may_have_acted(const struct client *client);
@@ -93,6 +93,6 @@ bool client_not_found(struct client *client, const char *kind, const char *name)
 bool client_wrong_usage(struct client *client, const char *reason);
 
 /* Fails unless the queue exists. Filters on a misspelled name would look like an empty result. */
-MUST_CHECK bool client_require_queue(struct client *client, const char *queue);
+[[nodiscard]] bool client_require_queue(struct client *client, const char *queue);
 
 #endif

@@ -10,9 +10,9 @@ enum { DURATION_SECOND_MS = 1000, DURATION_MAX_DAYS = 36500 };
 
 /* Reads whole numbers with units, such as 90s, 1h30m or "2 days", of up to DURATION_MAX_DAYS.
  * False unless that is a whole number of units of unit_ms; *count is that number. */
-MUST_CHECK bool duration_parse(const char *text, int64_t unit_ms, int64_t *count);
+[[nodiscard]] bool duration_parse(const char *text, int64_t unit_ms, int64_t *count);
 
 /* Reads -1h, +1h, now-1h or "1h ago" as milliseconds from now. */
-MUST_CHECK bool duration_parse_relative(const char *text, int64_t *ms);
+[[nodiscard]] bool duration_parse_relative(const char *text, int64_t *ms);
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef CTL_REMOTE_INTERRUPT_H
 #define CTL_REMOTE_INTERRUPT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* From now on, such a signal ends the process only if it comes a second time. */

@@ -115,8 +115,8 @@ uint64_t options_taken(const struct syntax *syntax);
 bool options_start_with_queue(const char *command);
 
 /* Prints the reason on failure, and warnings about doubtful names. Cleans values in argv. */
-MUST_CHECK bool options_parse(const struct syntax *syntax, int argc, char **argv,
-                              struct options *out);
+[[nodiscard]] bool options_parse(const struct syntax *syntax, int argc, char **argv,
+                                 struct options *out);
 
 /* The option's values in the order given, from index 0; NULL after the last. Only queenctl work
  * takes several, of --header, --secret-file, --dead-on and --later-on. */
@@ -126,12 +126,12 @@ const char *options_value(const struct options *options, enum option_id id, int 
 const char *options_operand(const struct options *options, int index);
 
 /* Refuses an argument that is empty or not UTF-8. `what` names it, such as "queue name". */
-MUST_CHECK bool options_check_operands(const struct options *options, const char *what);
+[[nodiscard]] bool options_check_operands(const struct options *options, const char *what);
 
 int64_t options_number(const struct options *options, enum option_id id, int64_t fallback);
 
 /* Reads seconds with a fraction, or a duration such as 5m, of up to a day. */
-MUST_CHECK bool options_parse_cooldown(const char *value, int64_t *ms);
+[[nodiscard]] bool options_parse_cooldown(const char *value, int64_t *ms);
 
 /* The API parameter that the option is passed on as, or NULL. */
 const char *options_parameter(enum option_id id);

@@ -37,16 +37,16 @@ struct push_batch {
 };
 
 /* Adds an item's JSON, and sends the batch if it is full. `copy`: see duplicate_copies. */
-MUST_CHECK bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
-                               bool copy, bool has_flow);
+[[nodiscard]] bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
+                                  bool copy, bool has_flow);
 
 /* Sends the items, unless they belong to a whole request that has not ended. */
-MUST_CHECK bool push_batch_flush(struct push_batch *batch);
+[[nodiscard]] bool push_batch_flush(struct push_batch *batch);
 
 /* The items that are added between these two are sent in one request of their own, or not at all.
  */
-MUST_CHECK bool push_batch_begin_whole(struct push_batch *batch);
-MUST_CHECK bool push_batch_end_whole(struct push_batch *batch);
+[[nodiscard]] bool push_batch_begin_whole(struct push_batch *batch);
+[[nodiscard]] bool push_batch_end_whole(struct push_batch *batch);
 
 /* Sends the items before a bad one, except those of its whole request, then
  * says why and where the run stopped. Returns false. */

@@ -7,7 +7,7 @@
 
 /* Adds the value to the batch; a SHAPE_PLAIN is the payload. Warns about what a user would not
  * expect of the item, and stops the batch at one that cannot be pushed. */
-MUST_CHECK bool push_item_add(struct push_batch *batch, const struct options *options,
-                              const struct shape *shape, struct place place);
+[[nodiscard]] bool push_item_add(struct push_batch *batch, const struct options *options,
+                                 const struct shape *shape, struct place place);
 
 #endif

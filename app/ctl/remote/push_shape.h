@@ -23,7 +23,7 @@ struct shape {
 };
 
 /* Fails if a member of a push item stands twice. */
-MUST_CHECK bool shape_read(struct json_value value, struct shape *out, struct err *err);
+[[nodiscard]] bool shape_read(struct json_value value, struct shape *out, struct err *err);
 
 /* Whether a key, with its quotes, is expectedOffset or expectedPartitionId, in any case and with
  * any _ or -. */

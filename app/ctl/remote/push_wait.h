@@ -12,15 +12,15 @@ struct push_wait {
 };
 
 /* Call it before the first push, so that a wait that cannot work leaves no job behind. */
-MUST_CHECK bool push_wait_check(struct push_wait *wait, struct client *client,
-                                const struct options *options);
+[[nodiscard]] bool push_wait_check(struct push_wait *wait, struct client *client,
+                                   const struct options *options);
 
 /* Notes a job by its push item and the broker's result for that item. */
 void push_wait_add(struct push_wait *wait, struct slice item, struct json_value result);
 
 /* False, with the reason printed, unless every job completes in time. */
-MUST_CHECK bool push_wait_run(struct push_wait *wait, struct client *client,
-                              const struct options *options);
+[[nodiscard]] bool push_wait_run(struct push_wait *wait, struct client *client,
+                                 const struct options *options);
 
 void push_wait_free(struct push_wait *wait);
 

@@ -12,7 +12,7 @@ bool queue_options_is_rewritten(const char *name);
 
 /* Sends `wanted`, a JSON object of options, with --override if it was given. Fails unless the queue
  * then has these values: the broker answers 200 for a protected queue and for unknown options. */
-MUST_CHECK bool queue_options_set(struct client *client, const struct options *options,
-                                  struct slice wanted);
+[[nodiscard]] bool queue_options_set(struct client *client, const struct options *options,
+                                     struct slice wanted);
 
 #endif

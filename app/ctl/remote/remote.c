@@ -129,9 +129,8 @@ static int remote_run(const struct remote *remote, int argc, char **argv)
     return code;
 }
 
-int remote_command(const struct settings *settings, int argc, char **argv)
+int remote_command(const struct settings *, int argc, char **argv)
 {
-    (void)settings;
     for (size_t i = 0; i < sizeof remotes / sizeof *remotes; i++) {
         if (strcmp(argv[0], remotes[i].name) != 0)
             continue;

@@ -21,9 +21,9 @@ bool terminal_error(const char *format, ...) PRINTF_LIKE(1, 2);
 void terminal_progress(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /* Asks whether to go on, unless `yes` is set. Without a terminal the answer is no. */
-MUST_CHECK bool terminal_confirm(bool yes);
+[[nodiscard]] bool terminal_confirm(bool yes);
 
 /* False, with the reason printed, if stdout could not be written. */
-MUST_CHECK bool terminal_flush(void);
+[[nodiscard]] bool terminal_flush(void);
 
 #endif

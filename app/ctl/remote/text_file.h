@@ -6,6 +6,6 @@
 
 /* Fills an empty buffer as wire/text_decoder.h describes. A NULL path is standard input. A blank
  * file is an error. The error does not name the file. */
-MUST_CHECK bool text_file_read(const char *path, int max_mib, struct buf *text, struct err *err);
+[[nodiscard]] bool text_file_read(const char *path, int max_mib, struct buf *text, struct err *err);
 
 #endif

@@ -14,8 +14,8 @@ struct codes {
 };
 
 /* `codes` starts zeroed. Prints the reason on failure. */
-MUST_CHECK bool codes_read(struct codes *codes, enum codes_kind kind,
-                           const struct options *options);
+[[nodiscard]] bool codes_read(struct codes *codes, enum codes_kind kind,
+                              const struct options *options);
 
 /* Changes the outcome of a job that ended with this code, if an option names the code. */
 void codes_apply(const struct codes *codes, long code, struct job *job);

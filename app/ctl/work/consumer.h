@@ -59,7 +59,7 @@ struct consumer {
 };
 
 /* Prints the reason on failure. Call consumer_close() either way. */
-MUST_CHECK bool consumer_open(struct consumer *consumer, const struct options *options);
+[[nodiscard]] bool consumer_open(struct consumer *consumer, const struct options *options);
 void consumer_close(struct consumer *consumer);
 
 bool consumer_has_room(const struct consumer *consumer, enum call_kind kind);

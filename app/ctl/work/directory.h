@@ -8,6 +8,6 @@
 void directory_prepare(void);
 
 /* Opens the directory for one command. *fd is AT_FDCWD for the worker's own; close any other. */
-MUST_CHECK bool directory_open(int *fd, struct err *err);
+[[nodiscard]] bool directory_open(int *fd, struct err *err);
 
 #endif

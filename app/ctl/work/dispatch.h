@@ -35,7 +35,7 @@ struct dispatch {
 };
 
 /* Does not open the slots. Prints the reason on failure. Call dispatch_close() either way. */
-MUST_CHECK bool dispatch_open(struct dispatch *dispatch, const struct options *options);
+[[nodiscard]] bool dispatch_open(struct dispatch *dispatch, const struct options *options);
 void dispatch_close(struct dispatch *dispatch);
 
 /* Asks the policy at the current time. The loop wakes when a wait that it orders is over. */

@@ -12,8 +12,8 @@ struct headers {
 };
 
 /* Adds the given values to `secrets`. Prints the reason on failure, without any value. */
-MUST_CHECK bool headers_read(struct headers *headers, const struct options *options,
-                             struct secrets *secrets);
+[[nodiscard]] bool headers_read(struct headers *headers, const struct options *options,
+                                struct secrets *secrets);
 
 /* Whether a line starts with this text, in any case. */
 bool headers_have(const struct headers *headers, const char *start);

@@ -86,11 +86,7 @@ void heartbeat_end(struct heartbeat *heartbeat, const struct call *call)
     heartbeat->failures = call->result == CONSUMER_DONE ? 0 : heartbeat->failures + 1;
 }
 
-static void heartbeat_ignore(void *context, struct call *call)
-{
-    (void)context;
-    (void)call;
-}
+static void heartbeat_ignore(void *, struct call *) {}
 
 void heartbeat_say_goodbye(struct dispatch *dispatch)
 {

@@ -2,7 +2,6 @@
 #ifndef CTL_WORK_OUTAGE_H
 #define CTL_WORK_OUTAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct outage {

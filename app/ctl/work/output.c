@@ -20,10 +20,7 @@ static pthread_mutex_t stdout_lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_mutex_t stderr_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool same_file; /* as after 2>&1 */
 
-static void output_interrupt(int number)
-{
-    (void)number;
-}
+static void output_interrupt(int) {}
 
 void output_prepare(void)
 {

@@ -21,7 +21,7 @@ void output_add(struct output *output, struct slice bytes);
 
 /* Writes what is pending, for about `ms` at most. False if the rest waits for the reader. After an
  * error it is dropped. Repeat the call until it returns true. */
-MUST_CHECK bool output_flush(struct output *output, int ms);
+[[nodiscard]] bool output_flush(struct output *output, int ms);
 
 void output_free(struct output *output);
 

@@ -45,10 +45,8 @@ static size_t exchange_receive_header(const char *line, size_t size, size_t coun
     return length;
 }
 
-static int exchange_progress(void *context, curl_off_t to_receive, curl_off_t received,
-                             curl_off_t to_send, curl_off_t sent)
+static int exchange_progress(void *context, curl_off_t, curl_off_t, curl_off_t, curl_off_t)
 {
-    (void)to_receive, (void)received, (void)to_send, (void)sent;
     const struct exchange *exchange = context;
     return job_is_cancelled(exchange->job);
 }

@@ -20,7 +20,7 @@ struct post {
 };
 
 /* `post` starts zeroed. Prints the reason on failure. Call post_close() either way. */
-MUST_CHECK bool post_open(struct post *post, const struct options *options);
+[[nodiscard]] bool post_open(struct post *post, const struct options *options);
 void post_close(struct post *post);
 
 #endif

@@ -31,9 +31,8 @@ static void printer_write(FILE *file, struct slice lines)
     }
 }
 
-static void *printer_run(void *unused)
+static void *printer_run(void *)
 {
-    (void)unused;
     pthread_mutex_lock(&lock);
     while (!closing || unprinted > 0) {
         if (unprinted == 0)

@@ -7,7 +7,7 @@
 enum printer_stream { PRINTER_OUT, PRINTER_ERR, PRINTER_STREAMS };
 
 /* Returns 0, or the error number. */
-MUST_CHECK int printer_open(void);
+[[nodiscard]] int printer_open(void);
 
 /* Returns when everything is printed. */
 void printer_close(void);

@@ -10,10 +10,10 @@ struct program {
 };
 
 /* Looks for an executable file, by itself or on the PATH. Call program_close() either way. */
-MUST_CHECK bool program_open(struct program *program, const char *name, struct err *err);
+[[nodiscard]] bool program_open(struct program *program, const char *name, struct err *err);
 
 /* False for "#!/usr/bin/env NAME" if NAME is missing. Such a script starts, but never runs. */
-MUST_CHECK bool program_check_env(const struct program *program, struct err *err);
+[[nodiscard]] bool program_check_env(const struct program *program, struct err *err);
 
 /* Says what the errno of a failed start means. Returns false. */
 bool program_explain(const struct program *program, int error, struct err *err);

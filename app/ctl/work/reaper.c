@@ -3,7 +3,6 @@
 
 #include <poll.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/wait.h>
 
 enum { AWAITED_PAUSE_MS = 20, CHILDLESS_PAUSE_MS = 1000 };
@@ -22,9 +21,8 @@ static bool reaper_take(pid_t pid)
     return taken;
 }
 
-void *reaper_run(void *unused)
+void *reaper_run(void *)
 {
-    (void)unused;
     for (;;) {
         siginfo_t info = {0};
         if (waitid(P_ALL, 0, &info, WEXITED | WNOWAIT) != 0)

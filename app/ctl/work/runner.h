@@ -23,7 +23,7 @@ struct runner {
 void runner_open(struct runner *runner, char *const *argv, int stdout_fd);
 
 /* Call it after runner_open(). False, with the reason printed, for wrong usage. */
-MUST_CHECK bool runner_configure(struct runner *runner, const struct options *options);
+[[nodiscard]] bool runner_configure(struct runner *runner, const struct options *options);
 
 void runner_close(struct runner *runner);
 

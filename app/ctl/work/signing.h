@@ -16,12 +16,12 @@ struct signing {
 
 /* Reads each --secret-file, or without one QUEENCTL_WORK_SECRET, and adds the texts to `secrets`.
  * Prints whether requests are signed, or the reason for a failure. */
-MUST_CHECK bool signing_load(struct signing *signing, const struct options *options,
-                             struct secrets *secrets);
+[[nodiscard]] bool signing_load(struct signing *signing, const struct options *options,
+                                struct secrets *secrets);
 
 /* Appends a `char *` for each of the three headers. The strings are in the job's arena. */
-MUST_CHECK bool signing_list_headers(const struct signing *signing, struct job *job,
-                                     struct buf *list);
+[[nodiscard]] bool signing_list_headers(const struct signing *signing, struct job *job,
+                                        struct buf *list);
 
 void signing_free(struct signing *signing);
 

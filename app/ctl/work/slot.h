@@ -20,8 +20,8 @@ struct slots {
 };
 
 /* Returns 0, or the error number. Call slots_close() either way, when no task is left. */
-MUST_CHECK int slots_open(struct slots *slots, size_t count, const struct handler *handler,
-                          struct consumer *consumer);
+[[nodiscard]] int slots_open(struct slots *slots, size_t count, const struct handler *handler,
+                             struct consumer *consumer);
 void slots_close(struct slots *slots);
 
 /* A probe ends as JOB_COMPLETED or JOB_UNSTARTED. */

@@ -34,7 +34,7 @@ static int spawn_open_input(struct slice input, int *fd)
 
 /* Runs in the child, on the parent's memory, so it makes only system calls. It writes an errno to
  * the descriptor `report` if the program does not start. */
-static _Noreturn void spawn_exec(const struct launch *launch, pid_t parent, int report)
+[[noreturn]] static void spawn_exec(const struct launch *launch, pid_t parent, int report)
 {
     enum { REPORT_FD = STDERR_FILENO + 1 };
     launch->child->pid = getpid();

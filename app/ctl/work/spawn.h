@@ -14,8 +14,8 @@ struct spawned {
 
 /* `input` becomes its standard input. Returns 0, or the errno that kept it from starting.
  * The program is killed when the calling thread ends, so that thread must wait for it. */
-MUST_CHECK int spawn_start(const struct program *program, char *const *argv,
-                           char *const *environment, struct slice input, struct spawned *out);
+[[nodiscard]] int spawn_start(const struct program *program, char *const *argv,
+                              char *const *environment, struct slice input, struct spawned *out);
 
 /* Waits for its end, and returns the status as waitpid() gives it. */
 int spawn_wait(struct spawned *process);

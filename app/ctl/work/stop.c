@@ -36,9 +36,8 @@ static void stop_advance(enum stop_stage stage, int exit_code)
 }
 
 /* It prints nothing, because a write may block. */
-static void *stop_take_signals(void *unused)
+static void *stop_take_signals(void *)
 {
-    (void)unused;
     int number;
     sigwait(&signals, &number);
     uint64_t first_ms = clock_mono_ms();

@@ -14,7 +14,7 @@ enum stop_stage {
 
 /* From now on, each SIGTERM, SIGINT, SIGHUP or SIGQUIT advances the stage, and orphans are reaped.
  * Call it before any other thread starts, because they must inherit the blocked signals. */
-MUST_CHECK bool stop_watch_signals(void);
+[[nodiscard]] bool stop_watch_signals(void);
 
 /* Begins to drain. The first such call decides the exit code. */
 void stop_with_failure(int exit_code);

@@ -170,9 +170,8 @@ static int work_consume(const struct options *options, struct handler *handler)
     return well ? stop_exit_code() : CTL_FAILED;
 }
 
-int work_command(const struct settings *settings, int argc, char **argv)
+int work_command(const struct settings *, int argc, char **argv)
 {
-    (void)settings;
     struct options options;
     char **command;
     int code;

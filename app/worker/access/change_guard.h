@@ -56,14 +56,14 @@ struct change_rule {
 };
 
 /* These return false if the request was refused and answered. */
-MUST_CHECK bool change_guard_admit_headers(struct request *r, enum change_conditions conditions);
+[[nodiscard]] bool change_guard_admit_headers(struct request *r, enum change_conditions conditions);
 
 /* Checks the query now, and each field that the handler's json_field_pick() does not know.
  * The names in the path must be a group, a queue and a partition in this order, or ids. */
-MUST_CHECK bool change_guard_admit(const struct route_call *c, struct change_rule rule);
+[[nodiscard]] bool change_guard_admit(const struct route_call *c, struct change_rule rule);
 
 /* Checks the body of a GET, which no handler reads, for the conditions that the route lacks. */
-MUST_CHECK bool change_guard_admit_unread_body(struct request *r);
+[[nodiscard]] bool change_guard_admit_unread_body(struct request *r);
 
 /* The ids that the guard has let pass so far. The handler calls it after reading the body. */
 const struct change_id *change_guard_ids(void);
@@ -73,6 +73,7 @@ bool change_guard_repeats(struct slice name, struct slice value, const char *fie
                           struct slice given, struct arena *arena);
 
 /* For a route with a dry run: whether the body's field or the query asks for one. */
-MUST_CHECK bool change_guard_read_dry_run(struct json_value field, bool *dry_run, struct err *err);
+[[nodiscard]] bool change_guard_read_dry_run(struct json_value field, bool *dry_run,
+                                             struct err *err);
 
 #endif

@@ -25,7 +25,7 @@ struct change_id {
 struct slice change_ids_json(const struct change_id *ids, struct arena *arena);
 
 /* For a route whose only kind is ID_PARTITION_NAME. False: refused and answered. */
-MUST_CHECK bool change_ids_admit_partition(const struct change_id *ids, struct slice partition,
-                                           struct request *r);
+[[nodiscard]] bool change_ids_admit_partition(const struct change_id *ids, struct slice partition,
+                                              struct request *r);
 
 #endif

@@ -6,6 +6,6 @@
 
 /* Adds the CORS headers to the request's answer. Returns true if the request was a preflight of a
  * listed origin, which is answered here: browsers send it without a token. */
-MUST_CHECK bool cors_screen(const struct settings *settings, struct request *r);
+[[nodiscard]] bool cors_screen(const struct settings *settings, struct request *r);
 
 #endif

@@ -14,7 +14,7 @@ struct delete_rule {
 };
 
 /* False: refused and answered. */
-MUST_CHECK bool delete_guard_admit(const struct route_call *c, const struct delete_rule *rule);
+[[nodiscard]] bool delete_guard_admit(const struct route_call *c, const struct delete_rule *rule);
 
 /* The same judgement of one parameter or field, for another route that drops work. */
 bool delete_guard_ignores(const struct route_call *c, const struct delete_rule *rule,

@@ -9,7 +9,7 @@
 #define GATE_FORBIDDEN "Insufficient permissions"
 
 /* Sets w->gate if JWT_ENABLED is on. */
-MUST_CHECK bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err *err);
+[[nodiscard]] bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err *err);
 
 /* Ends in passed() or request_refuse(), at once or after a download of the JWKS. */
 void gate_screen(struct gate *gate, struct request *r, enum access access);

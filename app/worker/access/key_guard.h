@@ -20,18 +20,18 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
 
 /* Whether the message must be refused. queue is a stored name, and `stored` comes from payload.h.
  */
-MUST_CHECK bool key_guard_objects(const struct worker *w, const struct request *r,
-                                  struct slice queue, struct slice stored);
+[[nodiscard]] bool key_guard_objects(const struct worker *w, const struct request *r,
+                                     struct slice queue, struct slice stored);
 
 /* Logs the refusal, and answers 503. */
 void key_guard_answer(struct request *r, struct slice queue);
 
 /* Both of the above. True: r was answered. */
-MUST_CHECK bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
-                                  struct slice stored);
+[[nodiscard]] bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
+                                     struct slice stored);
 
 /* The same for an ephemeral queue. A host with a key encrypts all of those. */
-MUST_CHECK bool key_guard_refuses_ephemeral(struct worker *w, struct request *r,
-                                            struct slice queue);
+[[nodiscard]] bool key_guard_refuses_ephemeral(struct worker *w, struct request *r,
+                                               struct slice queue);
 
 #endif

@@ -7,7 +7,7 @@
 #include "wire/utf8.h"
 #include "worker/access/gate.h"
 
-_Static_assert(TOKEN_MAX_SUBJECT_BYTES == 255, "SIGN_ON_BAD_USER names the limit");
+static_assert(TOKEN_MAX_SUBJECT_BYTES == 255, "SIGN_ON_BAD_USER names the limit");
 #define SIGN_ON_BAD_USER "QUEEN_USER from nginx must be UTF-8 text of at most 255 bytes"
 
 unsigned sign_on_limit(const struct request *r, unsigned roles)

@@ -13,8 +13,8 @@ static inline bool sign_on_is_present(const struct request_head *head)
 
 /* Checks the user's name, and the role against `access`. Makes the role the caller's; the gate then
  * replaces that caller with the token's. False: the request was refused. */
-MUST_CHECK bool sign_on_screen(const struct settings *settings, struct request *r,
-                               enum access access);
+[[nodiscard]] bool sign_on_screen(const struct settings *settings, struct request *r,
+                                  enum access access);
 
 /* What remains of a set of enum role under the passed role. All of it, if none was passed. */
 unsigned sign_on_limit(const struct request *r, unsigned roles);

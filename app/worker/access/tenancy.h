@@ -20,7 +20,7 @@ struct uuid tenancy_tenant(const struct route_call *c);
 bool tenancy_sees_hosts(const struct route_call *c);
 
 /* Attaches the scope to the request. False: refused and answered. */
-MUST_CHECK bool tenancy_admit(const struct route_call *c, enum reach reach);
+[[nodiscard]] bool tenancy_admit(const struct route_call *c, enum reach reach);
 
 /* GET /api/v1/whoami: the role and scope that the request was admitted with. */
 void tenancy_handle_whoami(const struct route_call *c);

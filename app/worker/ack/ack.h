@@ -26,11 +26,11 @@ void ack_dead_letters_filed(struct worker *w, struct request *r, const struct uu
 void ack_dead_letter_start(struct ack_group *g, int64_t offset);
 
 /* The way to the flusher and back. */
-MUST_CHECK bool ack_pipe_start(struct worker *w, struct err *err);
+[[nodiscard]] bool ack_pipe_start(struct worker *w, struct err *err);
 void ack_pipe_stop(struct worker *w);
 /* Every heartbeat: gives up a flusher that has none. */
 void ack_pipe_check(struct worker *w);
 /* False: no flusher, its FIFO is full, or the group does not fit into a record. */
-MUST_CHECK bool ack_pipe_send(struct ack_group *g);
+[[nodiscard]] bool ack_pipe_send(struct ack_group *g);
 
 #endif

@@ -18,13 +18,13 @@ bool ack_offsets_any(struct ack_item *const *items, size_t count);
 
 /* For items that the registry has taken for a part of a batch: whether their offsets agree. If so
  * it removes them, because no id occurs twice in such a batch. */
-MUST_CHECK bool ack_offsets_confirm(struct ack_item *const *items, size_t count,
-                                    const struct registry_batch *batch,
-                                    const struct registry_part *part);
+[[nodiscard]] bool ack_offsets_confirm(struct ack_item *const *items, size_t count,
+                                       const struct registry_batch *batch,
+                                       const struct registry_part *part);
 
 /* Describes the offsets in the record of an ack by hash. False unless the items have none, or
  * consecutive ones. */
-MUST_CHECK bool ack_offsets_describe(struct ack_item *const *items, size_t count,
-                                     struct ack_record *record);
+[[nodiscard]] bool ack_offsets_describe(struct ack_item *const *items, size_t count,
+                                        struct ack_record *record);
 
 #endif

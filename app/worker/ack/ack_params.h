@@ -13,8 +13,8 @@ struct ack_params {
 
 /* Reads the body of call->r into the call's group and items. Returns 0, or the HTTP status of the
  * refusal with its reason in err. */
-MUST_CHECK int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params,
-                               struct err *err);
+[[nodiscard]] int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params,
+                                  struct err *err);
 
 /* Exact and case-sensitive; anything unknown is a nack. text: of v when it is a string. */
 enum ack_status ack_status_of(struct json_value v, struct slice text);

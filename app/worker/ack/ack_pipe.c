@@ -127,7 +127,7 @@ static void ack_ticket_late(struct loop_timer *timer)
 static char *ack_record_put_item(char *at, const struct ack_item *item)
 {
     struct job_mark mark = {.offset = item->offset};
-    _Static_assert(sizeof mark == TXN_HASH_SIZE, "a mark takes the place of a hash");
+    static_assert(sizeof mark == TXN_HASH_SIZE, "a mark takes the place of a hash");
     if (!item->group->jobs)
         return mempcpy(at, item->hash.bytes, TXN_HASH_SIZE);
     memcpy(mark.hash, item->hash.bytes, sizeof mark.hash);
@@ -269,9 +269,8 @@ static void ack_verdict(struct ack_pipe *pipe, const struct verdict_record *v, s
 }
 
 /* Each read empties the FIFO, so it ends with a whole record, and so does a worker that dies. */
-static void ack_pipe_read(struct loop_io *io, uint32_t events)
+static void ack_pipe_read(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct ack_pipe *pipe = TABLE_OWNER(io, struct ack_pipe, in);
     struct verdict_record v;
     ssize_t n = read(io->fd, pipe->verdicts, pipe->verdicts_size);

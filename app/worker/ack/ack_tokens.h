@@ -6,7 +6,7 @@
 #include "wire/json.h"
 
 /* A hash as SQL writes it: 32 hex digits in quotes. */
-MUST_CHECK bool ack_token_read(struct json_value token, struct txn_hash *hash);
+[[nodiscard]] bool ack_token_read(struct json_value token, struct txn_hash *hash);
 
 /* A JSON array of those, sorted to search in. */
 struct ack_tokens {

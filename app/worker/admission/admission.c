@@ -451,9 +451,8 @@ int admission_answered(struct request *r, int status, struct slice body)
     return withdrawn ? STATUS_CLIENT_LEFT : status;
 }
 
-void admission_ended(struct request *r, void *worker)
+void admission_ended(struct request *r, void *)
 {
-    (void)worker;
     if (ticket_of(r) != NULL)
         ticket_release(ticket_of(r));
 }

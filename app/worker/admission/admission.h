@@ -21,7 +21,7 @@ void admission_change(struct request *r, enum work work, void (*start)(struct re
 
 /* The body expands to `bytes`, and from now on counts as a body of that size. False: the handler
  * must return at once. The request was refused, or waits and is dispatched again in its turn. */
-MUST_CHECK bool admission_expand(struct request *r, uint64_t bytes);
+[[nodiscard]] bool admission_expand(struct request *r, uint64_t bytes);
 /* The same without a wait, for a request that has had its turn among the large bodies. */
 void admission_recount(struct request *r, uint64_t bytes);
 /* Whether admission_expand() has ended an earlier call of the handler. */
@@ -33,7 +33,7 @@ void admission_refuse(struct request *r);
 
 /* For an ack that also does other work: counts it against its tenant's rate limit, from which acks
  * are exempt. Returns NULL, or the text of that work's refusal. */
-MUST_CHECK const char *admission_charge(struct request *r);
+[[nodiscard]] const char *admission_charge(struct request *r);
 /* Counts a 429 that only this other work got. */
 void admission_part_refused(struct request *r, enum work part);
 
@@ -51,11 +51,11 @@ bool admission_client_left(struct request *r);
 void admission_set_reason(struct request *r, enum refusal_reason reason);
 
 /* Counts a long poll against its tenant's limit until it ends. False: refused and answered. */
-MUST_CHECK bool admission_poll(struct request *r);
+[[nodiscard]] bool admission_poll(struct request *r);
 
 /* Before a request first parks: counts its arena and `bytes` more until it ends. Later calls count
  * nothing. False: its tenant has no room, and the caller answers 429. */
-MUST_CHECK bool admission_keep(struct request *r, size_t bytes);
+[[nodiscard]] bool admission_keep(struct request *r, size_t bytes);
 /* The hash by which kept_memory.h knows the request's tenant. */
 uint64_t admission_tenant(const struct request *r);
 

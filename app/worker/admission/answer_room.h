@@ -12,7 +12,7 @@ enum { ANSWER_LARGE_BYTES = 4 << 20 };
 int32_t answer_room_most(const struct worker *w);
 
 /* Whether a larger one may be read now. Nothing signals a change. */
-MUST_CHECK bool answer_room_for_large(const struct worker *w);
+[[nodiscard]] bool answer_room_for_large(const struct worker *w);
 
 /* Before an answer: asks nginx not to put it into a temporary file that would take from the disk's
  * reserve. */

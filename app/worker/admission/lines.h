@@ -53,8 +53,8 @@ void lines_open(struct lines *lines);
 
 /* False: the line is full, or has `most` places. A patient line always has room for
  * LINE_MAX_PLACES. */
-MUST_CHECK bool lines_join(struct lines *lines, struct line_place *place, uint64_t key,
-                           bool patient, size_t most);
+[[nodiscard]] bool lines_join(struct lines *lines, struct line_place *place, uint64_t key,
+                              bool patient, size_t most);
 void lines_leave(struct line_place *place);
 /* A request of that line has started without waiting. */
 void lines_pass(struct lines *lines, uint64_t key);

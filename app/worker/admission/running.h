@@ -5,7 +5,6 @@
 #ifndef WORKER_RUNNING_H
 #define WORKER_RUNNING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -26,9 +26,8 @@ static void confirmation_build(struct pg_job *job, struct pg_params *params)
 }
 
 /* After a failure the change holds too, and the next call waits once more. */
-static void confirmation_done(struct pg_job *job, const struct pg_outcome *outcome)
+static void confirmation_done(struct pg_job *job, const struct pg_outcome *)
 {
-    (void)outcome;
     struct confirmation *c = TABLE_OWNER(job, struct confirmation, pg.job);
     admin_call_answer(c->call, 200, &c->body);
 }

@@ -10,10 +10,10 @@
 
 /* From render(), which returns the result: the call is answered with 200 and this body.
  * changes: the result of queue_changes_pending_v1 as text; empty = no wait. */
-MUST_CHECK int confirm_changes(struct admin_call *call, struct slice changes, struct buf *body);
+[[nodiscard]] int confirm_changes(struct admin_call *call, struct slice changes, struct buf *body);
 
 /* The same for changes that only this host's lists can lack. The wait ends once they have them. */
-MUST_CHECK int confirm_local_changes(struct admin_call *call, struct slice changes,
-                                     struct buf *body);
+[[nodiscard]] int confirm_local_changes(struct admin_call *call, struct slice changes,
+                                        struct buf *body);
 
 #endif

@@ -12,6 +12,6 @@ void cursor_move_write(struct buf *body, int64_t skipped, int64_t redelivered);
 
 /* Sets call->with_counts from the parameter `counts`, for the routes whose answers have these
  * members only on request. False: refused and answered. */
-MUST_CHECK bool cursor_move_read_counts(struct admin_call *call);
+[[nodiscard]] bool cursor_move_read_counts(struct admin_call *call);
 
 #endif

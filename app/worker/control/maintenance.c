@@ -90,9 +90,8 @@ static void tell_everybody(struct worker *w)
         pop_answer_parked(w);
 }
 
-static void get_build(struct pg_job *job, struct pg_params *params)
+static void get_build(struct pg_job *job, struct pg_params *)
 {
-    (void)params;
     struct maintenance_call *call = TABLE_OWNER(job, struct maintenance_call, admin.pg.job);
     call->seen = maintenance_read(call->admin.w->shm);
 }
@@ -108,9 +107,8 @@ static int get_render(struct admin_call *admin, const PGresult *r, struct buf *b
 }
 
 /* Never an error: what this host knows is what it acts by. */
-static void get_fail(struct admin_call *admin, const struct pg_outcome *outcome)
+static void get_fail(struct admin_call *admin, const struct pg_outcome *)
 {
-    (void)outcome;
     struct maintenance_call *call = TABLE_OWNER(admin, struct maintenance_call, admin);
     struct buf body = {0};
     write_state(call, maintenance_is_on(admin->w->shm, MAINTENANCE_PUSH),

@@ -20,8 +20,8 @@ void queue_handle_delete(const struct route_call *c);
 
 /* For the render() of a call that has configured the queue in text[0]. It wakes pops, warns and
  * ends the audit record. Returns the changes for confirm_changes(). */
-MUST_CHECK struct slice configure_report(struct admin_call *call, const PGresult *r,
-                                         struct buf *body);
+[[nodiscard]] struct slice configure_report(struct admin_call *call, const PGresult *r,
+                                            struct buf *body);
 
 /* The audited call that deletes a queue (a stored name), for admin_call_start(). */
 struct admin_call *queue_delete_call(struct worker *w, struct request *r, struct slice queue);

@@ -13,7 +13,7 @@ struct reader_fault {
 
 /* options: a JSON object, which may have any other members. If it has one of the two, *options is
  * replaced by a new text in the request's arena. SQL then takes it with p_checked. */
-MUST_CHECK bool reader_options_check(struct request *r, struct json_value *options,
-                                     struct reader_fault *fault);
+[[nodiscard]] bool reader_options_check(struct request *r, struct json_value *options,
+                                        struct reader_fault *fault);
 
 #endif

@@ -10,10 +10,9 @@ struct removal_screen {
     const char *consequence;
 };
 
-static bool refuse_unknown(const struct input_screen *screen, struct slice name, struct slice value,
+static bool refuse_unknown(const struct input_screen *screen, struct slice name, struct slice,
                            struct err *err)
 {
-    (void)value;
     return err_set(err, "%.*s is unknown, so %s", INPUT_QUOTE(name),
                    TABLE_OWNER(screen, struct removal_screen, screen)->consequence);
 }

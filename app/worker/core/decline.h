@@ -10,7 +10,7 @@
 enum { STATUS_DECLINED = 504 };
 
 /* Call it before anything else looks at a request. True: it has been answered. */
-MUST_CHECK bool decline_screen(struct worker *w, struct request *r);
+[[nodiscard]] bool decline_screen(struct worker *w, struct request *r);
 
 /* Whether the request is the balancer's check that a worker answers. No figure counts it. */
 bool decline_is_check(const struct request *r);

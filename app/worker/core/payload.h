@@ -33,15 +33,15 @@ struct header_list {
 };
 
 /* Adds a header unless it breaks a rule or a limit. The name is borrowed, and is not folded. */
-MUST_CHECK bool header_list_add(struct header_list *list, struct slice name, struct slice text,
-                                struct err *err);
+[[nodiscard]] bool header_list_add(struct header_list *list, struct slice name, struct slice text,
+                                   struct err *err);
 
 /* Moves the object into the arena. Without headers, the text is empty. */
 struct slice header_list_close(struct header_list *list, struct arena *arena);
 
 /* Reads an optional id. Anything but a UUID counts as absent, with a warning. */
-MUST_CHECK bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
-                                struct uuid *id);
+[[nodiscard]] bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
+                                   struct uuid *id);
 
 /* The bytes to store in the queue (a stored name): `json` itself, or a copy in the request's arena.
  * The payload of an encrypted task is encrypted whatever has become of its queue. */
@@ -64,8 +64,8 @@ struct slice payload_copy(struct worker *w, struct arena *arena, struct slice qu
 
 /* Adds the members of `own` to *headers, replacing those of the same name. Both are valid
  * attributes. False with err if one of *headers was left out to keep the limits. */
-MUST_CHECK bool payload_override_headers(struct arena *arena, struct slice *headers,
-                                         struct slice own, struct err *err);
+[[nodiscard]] bool payload_override_headers(struct arena *arena, struct slice *headers,
+                                            struct slice own, struct err *err);
 
 /* Appends the client's JSON. If that cannot be decrypted, appends null and returns false. */
 bool payload_write_json(struct worker *w, const struct payload *payload, struct buf *out,

@@ -7,8 +7,8 @@
 
 /* A stored name is "<tenant>/<name><spaces>". These sizes are part of the stored format. */
 enum { STORED_PREFIX = UUID_TEXT_SIZE + 1, STORED_PADDING = 476 };
-_Static_assert(STORED_PREFIX + STORED_PADDING == NAME_MAX_BYTES + 1,
-               "its length alone must tell a tenant's name from the default tenant's");
+static_assert(STORED_PREFIX + STORED_PADDING == NAME_MAX_BYTES + 1,
+              "its length alone must tell a tenant's name from the default tenant's");
 
 struct scope {
     struct arena *arena;

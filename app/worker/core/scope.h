@@ -30,15 +30,15 @@ struct slice scope_text(const struct scope *scope);
 
 /* Checks a queue name from a client and replaces it by its stored name. Returns what name_check()
  * does, or 403 with err when the queues claim does not cover it. */
-MUST_CHECK int scope_queue(struct scope *scope, const char *field, struct slice *name,
-                           struct err *err);
+[[nodiscard]] int scope_queue(struct scope *scope, const char *field, struct slice *name,
+                              struct err *err);
 
 /* The same for the routes that accept the queue whose name is empty. */
-MUST_CHECK int scope_queue_or_empty(struct scope *scope, struct slice *name, struct err *err);
+[[nodiscard]] int scope_queue_or_empty(struct scope *scope, struct slice *name, struct err *err);
 
 /* scope_queue() for the field "queue", name_check() for any other. */
-MUST_CHECK int scope_field(struct scope *scope, const char *field, struct slice *name,
-                           struct err *err);
+[[nodiscard]] int scope_field(struct scope *scope, const char *field, struct slice *name,
+                              struct err *err);
 
 /* The stored form of a checked name that is not a queue's, such as a trace name. */
 struct slice scope_stored_name(struct scope *scope, struct slice name);

@@ -118,17 +118,17 @@ enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
 
 /* Checks a queue, partition or group name: 1 to 512 bytes, UTF-8, no NUL. Returns 0, or the HTTP
  * status (400, 413) with err naming the field, the limit and what was found. */
-MUST_CHECK int name_check(const char *field, struct slice name, struct err *err);
+[[nodiscard]] int name_check(const char *field, struct slice name, struct err *err);
 
 /* The same for a group that a client consumes as, which must not be a reading queue's place. */
-MUST_CHECK int name_check_consumer(const char *field, struct slice group, struct err *err);
+[[nodiscard]] int name_check_consumer(const char *field, struct slice group, struct err *err);
 
 /* Whether a group is a reading queue's place. */
 bool name_is_reader_group(struct slice group);
 
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
-MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_t max_bytes,
-                                     struct err *err);
+[[nodiscard]] bool name_check_printable(const char *field, struct slice name, size_t max_bytes,
+                                        struct err *err);
 
 #define STORAGE_FULL "storage_full"
 
@@ -136,17 +136,18 @@ MUST_CHECK bool name_check_printable(const char *field, struct slice name, size_
 void storage_look(struct worker *w);
 /* Before messages are taken: true when there is no room for them. Call it again after
  * request_reserve(). */
-MUST_CHECK bool storage_is_full(struct worker *w, struct request *r);
+[[nodiscard]] bool storage_is_full(struct worker *w, struct request *r);
 /* The same, and then r was answered 507. */
-MUST_CHECK bool storage_refuses(struct worker *w, struct request *r);
+[[nodiscard]] bool storage_refuses(struct worker *w, struct request *r);
 /* The same for key/value entries and stream state. They may use most of the reserve if the request
  * also settles messages, or if QUEEN_DATA_DIR is set. */
-MUST_CHECK bool storage_refuses_values(struct worker *w, struct request *r, bool settles);
+[[nodiscard]] bool storage_refuses_values(struct worker *w, struct request *r, bool settles);
 /* Whether PostgreSQL's disk is full and no earlier try may have committed. */
-MUST_CHECK bool storage_stopped(struct worker *w, const struct pg_outcome *outcome, bool unsettled);
+[[nodiscard]] bool storage_stopped(struct worker *w, const struct pg_outcome *outcome,
+                                   bool unsettled);
 /* The same, and then r was answered 507. */
-MUST_CHECK bool storage_failed(struct worker *w, struct request *r, const struct pg_call *call,
-                               const struct pg_outcome *outcome);
+[[nodiscard]] bool storage_failed(struct worker *w, struct request *r, const struct pg_call *call,
+                                  const struct pg_outcome *outcome);
 void storage_answer_full(struct request *r);
 
 #endif

@@ -181,9 +181,8 @@ void ephemeral_handle_list(const struct route_call *c)
         report_start(report);
 }
 
-static int depth_render(struct admin_call *call, const PGresult *result, struct buf *body)
+static int depth_render(struct admin_call *, const PGresult *result, struct buf *body)
 {
-    (void)call;
     if (pg_is_null(result, 0, 0)) {
         ephemeral_write_error(body, "ephemeral_queue_not_found",
                               SLICE_LITERAL("no ephemeral queue has this name"));

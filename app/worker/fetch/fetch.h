@@ -17,8 +17,8 @@ struct fetch_source {
 };
 
 /* Reads an entry's queue and partition. Returns 0, or the HTTP status with err. */
-MUST_CHECK int fetch_read_source(struct request *r, struct json_value queue,
-                                 struct json_value partition, struct fetch_source *out,
-                                 struct err *err);
+[[nodiscard]] int fetch_read_source(struct request *r, struct json_value queue,
+                                    struct json_value partition, struct fetch_source *out,
+                                    struct err *err);
 
 #endif

@@ -271,12 +271,11 @@ static bool move_read_time(struct job_action *action, const struct json_field *f
     return true;
 }
 
-static int action_found(struct job_find *find, const PGresult *r, struct buf *body)
+static int action_found(struct job_find *find, const PGresult *r, struct buf *)
 {
     struct job_action *action = TABLE_OWNER(find, struct job_action, find);
     struct admin_call *admin = &find->call.admin;
     struct arena *arena = request_arena(admin->r);
-    (void)body;
     action->source = arena_copy(arena, pg_get_bytes(r, 0, JOB_SOURCE));
     action->partition = arena_copy(arena, pg_get_bytes(r, 0, JOB_PARTITION));
     action->id = pg_get_uuid(r, 0, JOB_ID);

@@ -30,15 +30,15 @@ struct job_call {
 /* Reads the queue, consumerGroup and the route's other fields. A GET has them in the query. A POST
  * may have them in its body too, and any other input is an error, because it might have been meant
  * to narrow the change. False: refused and answered. */
-MUST_CHECK bool job_call_init(struct job_call *call, const struct route_call *c,
-                              const struct json_field *fields, size_t count);
+[[nodiscard]] bool job_call_init(struct job_call *call, const struct route_call *c,
+                                 const struct json_field *fields, size_t count);
 
 /* These read a field of job_call_init() from the body or the query. An empty text counts as absent.
  * False: refused and answered. */
-MUST_CHECK bool job_call_read_text(struct job_call *call, struct json_field field,
-                                   struct slice *out);
-MUST_CHECK bool job_call_read_int(struct job_call *call, struct json_field field, int64_t *out);
-MUST_CHECK bool job_call_read_bool(struct job_call *call, struct json_field field, bool *out);
+[[nodiscard]] bool job_call_read_text(struct job_call *call, struct json_field field,
+                                      struct slice *out);
+[[nodiscard]] bool job_call_read_int(struct job_call *call, struct json_field field, int64_t *out);
+[[nodiscard]] bool job_call_read_bool(struct job_call *call, struct json_field field, bool *out);
 
 /* Waits for the outbox, finds the queue and the group, and calls resolved() unless it refuses the
  * request. It may be called again if what was found has changed. */

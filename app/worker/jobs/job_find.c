@@ -50,10 +50,9 @@ static void get_build(struct pg_job *job, struct pg_params *params)
 }
 
 /* After a miss, the id may still be that of a job whose message is deleted. */
-static int find_scanned(struct job_call *call, bool found, struct buf *body)
+static int find_scanned(struct job_call *call, bool found, struct buf *)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
-    (void)body;
     find->scan_hit = found;
     find->scan_missed = !found;
     admin_call_next(&call->admin, &get_statement, get_build, get_render);
@@ -81,10 +80,9 @@ static int get_render(struct admin_call *admin, const PGresult *r, struct buf *b
     return 0;
 }
 
-static int find_start(struct job_call *call, struct buf *body)
+static int find_start(struct job_call *call, struct buf *)
 {
     struct job_find *find = TABLE_OWNER(call, struct job_find, call);
-    (void)body;
     find->scan_hit = find->scan_missed = false;
     admin_call_next(&call->admin, &get_statement, get_build, get_render);
     return 0;

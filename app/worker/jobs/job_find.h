@@ -30,8 +30,8 @@ struct job_find {
 
 /* Reads the input, with up to two fields of the route's own; job_call_resolve() then starts the
  * search. False: refused and answered. */
-MUST_CHECK bool job_find_init(struct job_find *find, const struct route_call *c,
-                              const struct json_field *own, size_t count);
+[[nodiscard]] bool job_find_init(struct job_find *find, const struct route_call *c,
+                                 const struct json_field *own, size_t count);
 
 /* Binds the parameters of job_find_v1 from p_txn to p_offset. */
 void job_find_bind(const struct job_find *find, struct pg_params *params);

@@ -140,10 +140,9 @@ static void counts_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, list->call.queue);
 }
 
-static int counts_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int counts_render(struct admin_call *admin, const PGresult *r, struct buf *)
 {
     struct job_list *list = TABLE_OWNER(admin, struct job_list, call.admin);
-    (void)body;
     list->counts = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 0));
     list->at_least = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, 2));
     list->has_partitions = pg_get_bool(r, 0, 1);

@@ -39,9 +39,9 @@ int job_row_write_page(struct worker *w, const PGresult *r, int first, struct bu
 
 /* Reads the frame at `index` of a segment. An empty blob stands for the one in `segment`.
  * `place` is for the log, if the segment is damaged. */
-MUST_CHECK bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
-                                   struct observed_segment place, struct segment_iter *segment,
-                                   struct frame *frame);
+[[nodiscard]] bool job_row_find_frame(struct worker *w, struct slice blob, int32_t index,
+                                      struct observed_segment place, struct segment_iter *segment,
+                                      struct frame *frame);
 
 /* Writes a stored progress or result as the member `name`, and `name`Error if it cannot be
  * decrypted. */

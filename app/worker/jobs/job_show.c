@@ -62,10 +62,9 @@ static void show_follow(struct job_show *show, const PGresult *r)
     show->number = pg_get_int8(r, 0, JOB_NUMBER);
 }
 
-static int wait_render(struct long_poll *poll, const PGresult *r, struct buf *body)
+static int wait_render(struct long_poll *poll, const PGresult *r, struct buf *)
 {
     struct job_show *show = TABLE_OWNER(poll, struct job_show, poll);
-    (void)body;
     show_follow(show, r);
     show->looked = true;
     show->from = pg_get_int8(r, 0, WAIT_FROM);

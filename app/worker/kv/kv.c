@@ -396,15 +396,13 @@ void kv_handle_delete(const struct route_call *c)
     kv_single_write(c->w, c->r, "delete", c->names[0], c->names[1], true);
 }
 
-static void namespaces_build(struct pg_job *job, struct pg_params *params)
+static void namespaces_build(struct pg_job *, struct pg_params *params)
 {
-    (void)job;
     pg_param_int4(params, KV_MAX_NAMESPACES);
 }
 
-static int namespaces_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int namespaces_render(struct admin_call *, const PGresult *r, struct buf *body)
 {
-    (void)call;
     BUF_PUT_LITERAL(body, "{\"namespaces\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         if (row > 0)
@@ -439,9 +437,8 @@ static void list_build(struct pg_job *job, struct pg_params *params)
     pg_param_bool(params, call->include_expired);
 }
 
-static int list_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int list_render(struct admin_call *, const PGresult *r, struct buf *body)
 {
-    (void)call;
     bool truncated = pg_get_bool(r, 0, LIST_TRUNCATED);
     BUF_PUT_LITERAL(body, "{\"rows\":");
     buf_put_slice(body, pg_get_bytes(r, 0, LIST_ROWS));

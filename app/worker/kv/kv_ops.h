@@ -27,8 +27,8 @@ struct kv_ops {
 };
 
 /* array: of operations, from a validated text. max: most operations. */
-MUST_CHECK bool kv_ops_parse(struct json_value array, size_t max, struct arena *arena,
-                             struct kv_ops *out, struct refusal *refusal);
+[[nodiscard]] bool kv_ops_parse(struct json_value array, size_t max, struct arena *arena,
+                                struct kv_ops *out, struct refusal *refusal);
 
 /* The operations of several requests as one list, for kv_ops_bind(). */
 struct kv_ops kv_ops_merge(const struct kv_ops *const *parts, size_t count, struct arena *arena);

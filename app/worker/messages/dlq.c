@@ -140,9 +140,8 @@ static void count_build(struct pg_job *job, struct pg_params *params)
     dlq_bind_filters(TABLE_OWNER(job, struct admin_call, pg.job), params);
 }
 
-static int count_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int count_render(struct admin_call *call, const PGresult *r, struct buf *)
 {
-    (void)body;
     call->number[DLQ_TOTAL] = pg_get_int8(r, 0, 0);
     admin_call_next(call, &list_statement, dlq_build, dlq_render);
     return 0;

@@ -53,11 +53,11 @@ void dlq_replay_keep_id(struct store_message *copy, struct arena *arena, const P
                         int row);
 
 /* Reads the fields onlyFailedGroup and keepId, which implies the former. */
-MUST_CHECK bool dlq_replay_read_target(struct json_value only, struct json_value keep,
-                                       bool *only_failed_group, bool *keep_id, struct err *err);
+[[nodiscard]] bool dlq_replay_read_target(struct json_value only, struct json_value keep,
+                                          bool *only_failed_group, bool *keep_id, struct err *err);
 
 /* True during push maintenance; the request is then answered. */
-MUST_CHECK bool dlq_replay_paused(struct worker *w, struct request *r);
+[[nodiscard]] bool dlq_replay_paused(struct worker *w, struct request *r);
 
 /* POST /api/v1/dlq/:id/replay; the body may name a destination. */
 void dlq_handle_replay(const struct route_call *c);

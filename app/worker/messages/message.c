@@ -358,10 +358,9 @@ static void heads_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, SCAN_STEP);
 }
 
-static int heads_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int heads_render(struct admin_call *admin, const PGresult *r, struct buf *)
 {
     struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
-    (void)body;
     for (int row = 0; row < PQntuples(r) && call->offset < 0; row++) {
         call->last_head = pg_get_int8(r, row, 0);
         call->offset =

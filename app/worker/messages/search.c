@@ -209,11 +209,10 @@ static void count_build(struct pg_job *job, struct pg_params *params)
     search_bind(call, &call->scan.cursor.count_place, params);
 }
 
-static int count_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int count_render(struct admin_call *admin, const PGresult *r, struct buf *)
 {
     struct search_scan *scan = &search_of(admin)->scan;
     struct search_cursor *cursor = &scan->cursor;
-    (void)body;
     cursor->started_us = pg_get_time_us(r, 0, COUNT_STARTED);
     cursor->total += pg_get_int8(r, 0, COUNT_MESSAGES);
     cursor->counted = pg_is_null(r, 0, COUNT_QUEUE_ID);

@@ -13,8 +13,8 @@ struct search_criteria {
 };
 
 /* Reads them from a query. They live as long as the arena. */
-MUST_CHECK bool search_criteria_read(struct slice query, struct arena *arena,
-                                     struct search_criteria *out, struct err *err);
+[[nodiscard]] bool search_criteria_read(struct slice query, struct arena *arena,
+                                        struct search_criteria *out, struct err *err);
 
 enum search_verdict {
     SEARCH_MISS,

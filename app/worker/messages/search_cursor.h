@@ -44,7 +44,7 @@ void search_cursor_write(const struct search_cursor *cursor, struct slice identi
                          struct buf *out);
 
 /* The names in *out live as long as the arena. */
-MUST_CHECK bool search_cursor_read(struct slice text, struct slice identity, struct arena *arena,
-                                   struct search_cursor *out, struct err *err);
+[[nodiscard]] bool search_cursor_read(struct slice text, struct slice identity, struct arena *arena,
+                                      struct search_cursor *out, struct err *err);
 
 #endif

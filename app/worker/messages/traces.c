@@ -266,9 +266,8 @@ static void message_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, (int32_t)call->admin.number[1]);
 }
 
-static int message_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int message_render(struct admin_call *, const PGresult *r, struct buf *body)
 {
-    (void)admin;
     BUF_PUT_LITERAL(body, "{\"traces\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         if (row > 0)

@@ -9,8 +9,8 @@
 /* item: with its partition and its uniqueKey. *json becomes the flow as SQL takes it and the answer
  * echoes it, in the request's arena. A value that is no object is the sender's own field, so it
  * only gets a warning. Returns 0, or the HTTP status of the refusal. */
-MUST_CHECK int flow_parse(struct request *r, struct json_value flow, const struct push_item *item,
-                          struct slice *json, struct err *err);
+[[nodiscard]] int flow_parse(struct request *r, struct json_value flow,
+                             const struct push_item *item, struct slice *json, struct err *err);
 
 /* Appends the member `flow` with a comma before it, if the item has one. */
 void flow_write_echo(struct buf *out, const struct push_item *item);

@@ -89,8 +89,8 @@ struct push_call {
 
 /* Prepares a call for an admitted request. done() runs at most once, and may end the request.
  * False: it has run, because the disk is full. */
-MUST_CHECK bool push_call_begin(struct push_call *push, struct worker *w, struct request *r,
-                                void (*done)(struct push_call *push, enum push_outcome outcome));
+[[nodiscard]] bool push_call_begin(struct push_call *push, struct worker *w, struct request *r,
+                                   void (*done)(struct push_call *push, enum push_outcome outcome));
 
 /* Appends a zeroed item, which moves at the next call. The caller keeps to PUSH_MAX_ITEMS.
  * A caller that knows their number may instead set `items` and `count` to an array of its own. */
@@ -120,19 +120,20 @@ static inline enum push_fault push_name_fault(int checked)
 
 /* Checks the item's queue and partition, and replaces the queue by its stored name. The partition
  * of a message that names none is "Default". */
-MUST_CHECK enum push_fault push_item_address(struct request *r, struct push_item *item,
-                                             struct err *err);
+[[nodiscard]] enum push_fault push_item_address(struct request *r, struct push_item *item,
+                                                struct err *err);
 
 /* Checks and hashes the transaction id. An empty one becomes the text of the message id, which is
  * normally uuid_v7_ordered(). */
-MUST_CHECK enum push_fault push_item_identify(struct arena *arena, struct push_item *item,
-                                              struct err *err);
+[[nodiscard]] enum push_fault push_item_identify(struct arena *arena, struct push_item *item,
+                                                 struct err *err);
 
 /* Seals the payload, which must be valid JSON, and does push_item_identify(). The attributes are
  * from payload_read_attributes(), which adds the producer. */
-MUST_CHECK enum push_fault push_item_fill(struct worker *w, struct request *r, struct slice payload,
-                                          const struct attributes *attributes,
-                                          struct push_item *item, struct err *err);
+[[nodiscard]] enum push_fault push_item_fill(struct worker *w, struct request *r,
+                                             struct slice payload,
+                                             const struct attributes *attributes,
+                                             struct push_item *item, struct err *err);
 
 /* Gives a job a uniqueKey, which must not be empty. */
 void push_item_set_key(struct arena *arena, struct slice key, struct push_item *item);
@@ -146,9 +147,9 @@ struct push_delay {
 };
 
 /* Delays a filled item. */
-MUST_CHECK enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
-                                           struct push_delay delay, struct push_item *item,
-                                           struct err *err);
+[[nodiscard]] enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
+                                              struct push_delay delay, struct push_item *item,
+                                              struct err *err);
 
 struct push_result {
     enum push_status status; /* PUSH_QUEUED, PUSH_DUPLICATE, PUSH_BUFFERED or PUSH_FAILED */

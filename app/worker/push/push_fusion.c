@@ -351,9 +351,8 @@ void push_spool_segment(struct worker *w, struct push_segment *s, enum push_stat
         divert_segment(w, s, push_spool_add, otherwise);
 }
 
-static void item_settle(struct worker *w, struct push_item *item, enum push_status status)
+static void item_settle(struct worker *, struct push_item *item, enum push_status status)
 {
-    (void)w;
     push_item_settle(item, status);
 }
 

@@ -88,6 +88,6 @@ struct store_segment push_segment_view(const struct push_segment *s);
 
 /* The database is away, and has been for long enough to spool what came at since_ms and was not
  * sent. */
-MUST_CHECK bool push_outage(const struct worker *w, uint64_t since_ms);
+[[nodiscard]] bool push_outage(const struct worker *w, uint64_t since_ms);
 
 #endif

@@ -20,7 +20,7 @@ struct push_keys {
 /* Claims the keys, sets their holders and calls done(). The caller then marks repeats again.
  * A strict request with a key that does not apply is answered instead.
  * False: no key applies, and nothing was done. */
-MUST_CHECK bool push_keys_claim(const struct push_keys *keys);
+[[nodiscard]] bool push_keys_claim(const struct push_keys *keys);
 
 /* Clears the holders that have this status. True if there were any. */
 bool push_keys_release(struct push_item *items, size_t count, enum push_status status);

@@ -38,10 +38,9 @@ static void abandon_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_UUID, a->count, &a->claims[i].message_id);
 }
 
-static void abandon_done(struct pg_job *job, const struct pg_outcome *outcome)
+static void abandon_done(struct pg_job *job, const struct pg_outcome *)
 {
     struct abandonment *a = TABLE_OWNER(job, struct abandonment, job);
-    (void)outcome;
     arena_free(&a->arena);
     free(a);
 }

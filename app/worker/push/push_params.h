@@ -17,15 +17,15 @@ enum push_origin {
 
 /* Reads the item at the iterator, which must have one, and moves behind it. source: for a sink, the
  * partition that its link means by default. The error does not say which item it is. */
-MUST_CHECK int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                               enum push_origin origin, const struct uuid *source,
-                               struct push_item *item, struct err *err);
+[[nodiscard]] int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
+                                  enum push_origin origin, const struct uuid *source,
+                                  struct push_item *item, struct err *err);
 
 /* Reads a link's source into a new item->link. default_partition: NULL = the source must name one.
  */
-MUST_CHECK int push_link_parse(struct request *r, struct json_value source,
-                               const struct uuid *default_partition, struct push_item *item,
-                               struct err *err);
+[[nodiscard]] int push_link_parse(struct request *r, struct json_value source,
+                                  const struct uuid *default_partition, struct push_item *item,
+                                  struct err *err);
 
 /* Takes the key from the member uniqueKey, or else from the header queen-unique-key. A wrong value
  * only gets a warning. */
@@ -33,9 +33,9 @@ void push_key_read(struct arena *arena, struct json_value key, struct json_value
                    struct push_item *item);
 
 /* Reads the members expectedOffset and expectedPartitionId of an item whose delay has been read. */
-MUST_CHECK bool push_condition_read(struct arena *arena, struct json_value expected_offset,
-                                    struct json_value expected_id, struct push_item *item,
-                                    struct err *err);
+[[nodiscard]] bool push_condition_read(struct arena *arena, struct json_value expected_offset,
+                                       struct json_value expected_id, struct push_item *item,
+                                       struct err *err);
 
 /* In the request's arena. */
 struct push_binary {
@@ -50,7 +50,7 @@ enum { PUSH_BINARY_WAITS = -1 };
 
 /* Reads the request's body, which must be a binary one. It may also return PUSH_BINARY_WAITS. After
  * 429, the caller answers as for any overload. */
-MUST_CHECK int push_binary_read(struct worker *w, struct request *r, struct push_binary *out,
-                                struct err *err);
+[[nodiscard]] int push_binary_read(struct worker *w, struct request *r, struct push_binary *out,
+                                   struct err *err);
 
 #endif

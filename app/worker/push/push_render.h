@@ -25,7 +25,7 @@ void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
 void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
 
 /* True: push_items_keyless() has found an item, and r was answered. */
-MUST_CHECK bool push_items_lack_key(const struct worker *w, struct request *r,
-                                    const struct push_item *items, size_t count);
+[[nodiscard]] bool push_items_lack_key(const struct worker *w, struct request *r,
+                                       const struct push_item *items, size_t count);
 
 #endif

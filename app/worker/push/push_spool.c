@@ -141,9 +141,8 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
     buf_free(&batch->records); /* one large push must not keep its memory */
 }
 
-static void push_spool_done(struct loop_io *io, uint32_t events)
+static void push_spool_done(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct push_spool *spool = TABLE_OWNER(io, struct push_spool, done_io);
     uint64_t count;
     if (read(io->fd, &count, sizeof count) != (ssize_t)sizeof count)

@@ -4,7 +4,7 @@
 
 #include "worker/push/push_settle.h"
 
-MUST_CHECK bool push_spool_start(struct worker *w, struct err *err);
+[[nodiscard]] bool push_spool_start(struct worker *w, struct err *err);
 /* After the loop has ended. What was not written yet was not answered either. */
 void push_spool_stop(struct worker *w);
 

@@ -6,7 +6,7 @@
 #include "worker/push/push_room.h"
 
 /* Counts the messages as spooled, or else none of them: then it fills the refusal. */
-MUST_CHECK bool push_spool_limit_take(struct worker *w, const struct push_demand *demand,
-                                      struct push_refusal *refusal);
+[[nodiscard]] bool push_spool_limit_take(struct worker *w, const struct push_demand *demand,
+                                         struct push_refusal *refusal);
 
 #endif

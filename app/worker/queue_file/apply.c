@@ -312,9 +312,8 @@ static bool schedules_start(struct request *r, struct contents *file)
     return valid;
 }
 
-static int look_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int look_render(struct admin_call *call, const PGresult *r, struct buf *)
 {
-    (void)body;
     struct apply_call *apply = apply_of(&call->pg.job);
     size_t matched = 0;
     for (int row = 0; row < PQntuples(r); row++) {
@@ -341,9 +340,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 0;
 }
 
-static int check_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int check_render(struct admin_call *call, const PGresult *r, struct buf *)
 {
-    (void)body;
     struct apply_call *apply = apply_of(&call->pg.job);
     struct contents *file = &apply->file;
     for (int row = 0; row < PQntuples(r); row++) {

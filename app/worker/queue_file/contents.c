@@ -40,11 +40,9 @@ struct file_schedule *contents_find(const struct contents *file, struct slice qu
     return bsearch(&wanted, file->schedules, file->schedule_count, sizeof wanted, schedule_order);
 }
 
-static bool field_refuse(const struct input_screen *screen, struct slice name, struct slice value,
+static bool field_refuse(const struct input_screen *, struct slice name, struct slice,
                          struct err *err)
 {
-    (void)screen;
-    (void)value;
     return err_set(err, "\"%.*s\" is no field here; a file looks like " FILE_FORM,
                    INPUT_QUOTE(name));
 }

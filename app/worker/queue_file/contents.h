@@ -30,7 +30,8 @@ struct contents {
 
 /* Reads the request's body into its arena. Returns 0, or the HTTP status with err, which names the
  * place. What another route would ignore with a warning is an error. */
-MUST_CHECK int contents_read(struct contents *file, const struct admin_call *call, struct err *err);
+[[nodiscard]] int contents_read(struct contents *file, const struct admin_call *call,
+                                struct err *err);
 
 /* NULL if the file has no such schedule. */
 struct file_schedule *contents_find(const struct contents *file, struct slice queue,

@@ -7,7 +7,7 @@
 
 /* Puts the headers into call->text[2] and text[3], as JSON arrays of tags or empty. False: refused
  * and answered. */
-MUST_CHECK bool schedule_condition_read(struct admin_call *call);
+[[nodiscard]] bool schedule_condition_read(struct admin_call *call);
 
 /* Binds those two. */
 void schedule_condition_bind(const struct admin_call *call, struct pg_params *params);

@@ -18,23 +18,23 @@ struct schedule_definition {
 
 /* Fills a zeroed definition, which lives as long as the request. Returns 0, or the HTTP status with
  * err. */
-MUST_CHECK int schedule_definition_read(struct schedule_definition *def,
-                                        const struct admin_call *call, struct json_value object,
-                                        struct err *err);
+[[nodiscard]] int schedule_definition_read(struct schedule_definition *def,
+                                           const struct admin_call *call, struct json_value object,
+                                           struct err *err);
 
 /* The same from a row of SCHEDULE_COLUMNS, into which it points. False if it cannot be decrypted.
  */
-MUST_CHECK bool schedule_definition_load(struct schedule_definition *def,
-                                         const struct admin_call *call, const PGresult *r, int row,
-                                         struct err *err);
+[[nodiscard]] bool schedule_definition_load(struct schedule_definition *def,
+                                            const struct admin_call *call, const PGresult *r,
+                                            int row, struct err *err);
 
 /* Whether the row has this definition, whoever stored it and whichever key encrypted it. */
 bool schedule_definition_is_stored(const struct schedule_definition *def,
                                    const struct admin_call *call, const PGresult *r, int row);
 
 /* Sets `first` to the first time after `after`. Also checks the expression and the zone. */
-MUST_CHECK bool schedule_definition_start(struct schedule_definition *def, time_t after,
-                                          struct err *err);
+[[nodiscard]] bool schedule_definition_start(struct schedule_definition *def, time_t after,
+                                             struct err *err);
 
 /* The time after which a new timing for this row starts, by the database's clock. */
 time_t schedule_definition_earliest(const PGresult *r, int row);

@@ -48,7 +48,7 @@ extern const struct pg_statement *const schedule_look;
 
 /* Puts the path's queue, as a stored name, into call->text[0] and its key into text[1]. False:
  * refused and answered. */
-MUST_CHECK bool schedule_read_path(struct admin_call *call, const struct route_call *c);
+[[nodiscard]] bool schedule_read_path(struct admin_call *call, const struct route_call *c);
 
 /* A build() that binds those two. */
 void schedule_bind_path(struct pg_job *job, struct pg_params *params);
@@ -57,8 +57,8 @@ void schedule_bind_path(struct pg_job *job, struct pg_params *params);
 void schedule_bind_write(struct pg_job *job, struct pg_params *params);
 
 /* Finds the row's first time after now, whether or not it is paused. It opens the recurrence. */
-MUST_CHECK bool schedule_find_next(const PGresult *r, int row, struct recurrence *recurrence,
-                                   time_t *at, struct err *err);
+[[nodiscard]] bool schedule_find_next(const PGresult *r, int row, struct recurrence *recurrence,
+                                      time_t *at, struct err *err);
 
 /* After a commit: tells the keeper when the schedule in the first row is due. */
 void schedule_tell_keeper(struct worker *w, const PGresult *r);

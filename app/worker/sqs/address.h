@@ -5,8 +5,8 @@
 #include "worker/sqs/call.h"
 
 /* Gives the stored name of the queue that QueueUrl or the path names, if the scope covers it. */
-MUST_CHECK bool sqs_read_queue(struct sqs_call *call, struct slice *stored,
-                               struct sqs_fault *fault);
+[[nodiscard]] bool sqs_read_queue(struct sqs_call *call, struct slice *stored,
+                                  struct sqs_fault *fault);
 
 /* What follows the prefix, or all of a text that does not start with it. */
 struct slice sqs_without_prefix(struct slice text, struct slice prefix);

@@ -21,9 +21,9 @@ enum sqs_attribute_origin {
 
 /* Reads an object of at most `max` attributes into `list`, sorted by name. The slices point into
  * the object or the arena. The error does not name the object. */
-MUST_CHECK bool sqs_attributes_read(struct arena *arena, struct json_value object,
-                                    enum sqs_attribute_origin origin, struct sqs_attribute *list,
-                                    size_t max, size_t *count, struct err *err);
+[[nodiscard]] bool sqs_attributes_read(struct arena *arena, struct json_value object,
+                                       enum sqs_attribute_origin origin, struct sqs_attribute *list,
+                                       size_t max, size_t *count, struct err *err);
 
 /* Sorts by name. Returns an attribute whose name is not unique, or NULL. */
 const struct sqs_attribute *sqs_attributes_sort(struct sqs_attribute *list, size_t count);

@@ -22,12 +22,12 @@ struct sqs_batch {
 };
 
 /* Finds the entries, and checks their number and ids. False: refused and answered. */
-MUST_CHECK bool sqs_batch_read(struct sqs_call *call, struct sqs_batch *batch);
+[[nodiscard]] bool sqs_batch_read(struct sqs_call *call, struct sqs_batch *batch);
 
 /* json_field_pick() for an entry, which also accepts Id or QueueUrl. False: the entry has failed.
  */
-MUST_CHECK bool sqs_entry_pick(const struct sqs_batch *batch, struct sqs_entry *entry,
-                               const struct json_field *fields, size_t count);
+[[nodiscard]] bool sqs_entry_pick(const struct sqs_batch *batch, struct sqs_entry *entry,
+                                  const struct json_field *fields, size_t count);
 
 /* Answers in the request's form. For each entry that has not failed, write() appends the members of
  * its result, without braces or a leading comma. It is NULL for an action without results. */

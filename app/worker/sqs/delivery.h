@@ -12,10 +12,10 @@ struct sqs_selection {
 };
 
 /* Add the names in a field, which may be absent. An unknown system attribute gets a warning. */
-MUST_CHECK bool sqs_select_system(struct sqs_call *call, struct sqs_selection *selection,
-                                  struct json_value names, const char *field, struct err *err);
-MUST_CHECK bool sqs_select_message_attributes(struct sqs_selection *selection,
-                                              struct json_value names, struct err *err);
+[[nodiscard]] bool sqs_select_system(struct sqs_call *call, struct sqs_selection *selection,
+                                     struct json_value names, const char *field, struct err *err);
+[[nodiscard]] bool sqs_select_message_attributes(struct sqs_selection *selection,
+                                                 struct json_value names, struct err *err);
 
 struct sqs_handle sqs_delivery_handle(const struct sqs_received *received);
 

@@ -9,8 +9,8 @@
 bool sqs_takes(const struct request_head *head);
 
 /* Labels the request, and tells from its head how to admit it. False: it was refused. */
-MUST_CHECK bool sqs_screen(struct worker *w, struct request *r, enum access *access,
-                           enum work *work);
+[[nodiscard]] bool sqs_screen(struct worker *w, struct request *r, enum access *access,
+                              enum work *work);
 
 /* The handler of a request that sqs_screen() has accepted. */
 void sqs_handle(const struct route_call *c);

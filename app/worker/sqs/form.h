@@ -13,7 +13,7 @@ enum { SQS_FORM_MAX_BYTES = 8 * 1024 * 1024, SQS_FORM_MAX_PARAMETERS = 2000 };
  * It keeps unknown parameters, so that the action warns about them. *action is the parameter
  * Action, which is not checked. It is also set after a fault, if it was found; otherwise it is
  * empty. */
-MUST_CHECK bool sqs_form_read(struct arena *arena, struct slice text, struct slice *action,
-                              struct json_value *input, struct sqs_fault *fault);
+[[nodiscard]] bool sqs_form_read(struct arena *arena, struct slice text, struct slice *action,
+                                 struct json_value *input, struct sqs_fault *fault);
 
 #endif

@@ -14,7 +14,7 @@ struct handle_head {
     struct uuid partition_id, lease;
     uint8_t offset[8]; /* big-endian */
 };
-_Static_assert(sizeof(struct handle_head) == 41, "the head has no padding");
+static_assert(sizeof(struct handle_head) == 41, "the head has no padding");
 
 /* Starts the checksum's input, and returns where the handle's own bytes follow. */
 static size_t handle_begin(struct buf *bytes, struct slice queue, size_t more)

@@ -19,7 +19,7 @@ struct sqs_handle {
 void sqs_handle_write(const struct sqs_handle *handle, struct slice queue, struct buf *out);
 
 /* False unless sqs_handle_write() has made the text for this queue. Slices are in the arena. */
-MUST_CHECK bool sqs_handle_read(struct slice text, struct slice queue, struct arena *arena,
-                                struct sqs_handle *out);
+[[nodiscard]] bool sqs_handle_read(struct slice text, struct slice queue, struct arena *arena,
+                                   struct sqs_handle *out);
 
 #endif

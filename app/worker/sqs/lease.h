@@ -28,8 +28,8 @@ struct sqs_leases {
 };
 
 /* Reads an entry's ReceiptHandle. False: the entry has failed. */
-MUST_CHECK bool sqs_entry_read_handle(const struct sqs_call *call, struct sqs_entry *entry,
-                                      struct json_value value, struct sqs_handle *out);
+[[nodiscard]] bool sqs_entry_read_handle(const struct sqs_call *call, struct sqs_entry *entry,
+                                         struct json_value value, struct sqs_handle *out);
 
 /* Fails an entry whose lease has ended. */
 void sqs_entry_expired(struct sqs_entry *entry);

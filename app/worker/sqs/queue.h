@@ -30,7 +30,7 @@ void sqs_queue_find(struct sqs_call *call, struct slice stored, void *context,
                     void (*done)(void *context, const struct sqs_queue *queue));
 
 /* Sets call->queue to what the worker remembers, however old. False: it remembers nothing. */
-MUST_CHECK bool sqs_queue_recall(struct sqs_call *call, struct slice stored);
+[[nodiscard]] bool sqs_queue_recall(struct sqs_call *call, struct slice stored);
 
 /* sqs_queue_find() for call->queue, by a request that cannot fail any more. It waits for at most a
  * second, and done() also gets NULL if nothing is known by then. */

@@ -9,16 +9,16 @@
 /* The readers return false after they have refused the request. */
 
 /* json_field_pick() of the input. */
-MUST_CHECK bool sqs_queue_pick(struct sqs_call *call, const struct json_field *fields,
-                               size_t count);
+[[nodiscard]] bool sqs_queue_pick(struct sqs_call *call, const struct json_field *fields,
+                                  size_t count);
 
 /* Gives the stored name for QueueName. */
-MUST_CHECK bool sqs_queue_read_name(struct sqs_call *call, struct json_value name,
-                                    struct slice *stored);
+[[nodiscard]] bool sqs_queue_read_name(struct sqs_call *call, struct json_value name,
+                                       struct slice *stored);
 
 /* Gives the text of an object, or of an array of strings. An absent one is empty. */
-MUST_CHECK bool sqs_queue_read_json(struct sqs_call *call, struct json_value value,
-                                    const char *field, enum json_kind kind, struct slice *out);
+[[nodiscard]] bool sqs_queue_read_json(struct sqs_call *call, struct json_value value,
+                                       const char *field, enum json_kind kind, struct slice *out);
 
 /* A statement about the queue in text[0], whose parameters are bound as those of a report. */
 struct admin_call *sqs_queue_call(struct sqs_call *call, const struct pg_statement *statement,

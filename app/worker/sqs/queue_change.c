@@ -62,10 +62,8 @@ static void change_start(struct admin_call *admin)
     admin_call_start(admin);
 }
 
-static void create_answer(struct admin_call *admin, int status, struct buf *body)
+static void create_answer(struct admin_call *admin, int, struct buf *)
 {
-    (void)status;
-    (void)body;
     sqs_queue_forget(admin->text[QUEUE]);
     sqs_queue_answer_url(sqs_call_of(admin->r), admin->text[QUEUE]);
 }
@@ -85,10 +83,8 @@ void sqs_create_queue(struct sqs_call *call)
         change_start(admin);
 }
 
-static void change_answer(struct admin_call *admin, int status, struct buf *body)
+static void change_answer(struct admin_call *admin, int, struct buf *)
 {
-    (void)status;
-    (void)body;
     sqs_answer(sqs_call_of(admin->r), NULL);
 }
 

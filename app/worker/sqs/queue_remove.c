@@ -31,9 +31,8 @@ static void removal_build(struct pg_job *job, struct pg_params *params)
     }
 }
 
-static void removal_answer(struct admin_call *admin, int status, struct buf *body)
+static void removal_answer(struct admin_call *admin, int status, struct buf *)
 {
-    (void)body;
     if (status == 200)
         sqs_answer(sqs_call_of(admin->r), NULL);
     else
@@ -59,9 +58,8 @@ static void removal_go_native(struct admin_call *admin)
     admin_call_step(admin);
 }
 
-static int purge_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int purge_render(struct admin_call *admin, const PGresult *r, struct buf *)
 {
-    (void)body;
     if (pg_is_null(r, 0, 0))
         return 404;
     audit_step(admin->audit, pg_get_int8(r, 0, 0));
@@ -84,9 +82,8 @@ void sqs_purge_queue(struct sqs_call *call)
 }
 
 /* A send or a receive would create the queue again, so no worker may still believe in it. */
-static int close_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int close_render(struct admin_call *admin, const PGresult *r, struct buf *)
 {
-    (void)body;
     if (pg_is_null(r, 0, 0))
         return 404;
     sqs_queue_forget(admin->text[0]);

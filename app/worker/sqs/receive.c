@@ -80,9 +80,8 @@ static void receive_answer(struct receive *rv)
 }
 
 /* After a failure, the messages return when their lease ends. */
-static void peek_done(struct sqs_leases *leases, const struct pg_outcome *failure)
+static void peek_done(struct sqs_leases *leases, const struct pg_outcome *)
 {
-    (void)failure;
     receive_answer(TABLE_OWNER(leases, struct peek, leases)->receive);
 }
 

@@ -7,6 +7,6 @@
 #define SQS_TRACE_HEADER "AWSTraceHeader"
 
 /* Fills `send`, and fails the entries that are not valid. False: refused and answered. */
-MUST_CHECK bool sqs_send_read(struct sqs_call *call, struct sqs_send *send);
+[[nodiscard]] bool sqs_send_read(struct sqs_call *call, struct sqs_send *send);
 
 #endif

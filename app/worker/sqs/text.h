@@ -6,7 +6,7 @@
 #include "base/err.h"
 
 /* The error names the field, and the place of the first character that is not allowed. */
-MUST_CHECK bool sqs_text_check(const char *field, struct slice text, struct err *err);
+[[nodiscard]] bool sqs_text_check(const char *field, struct slice text, struct err *err);
 
 /* The text itself, or a copy with U+FFFD for each such character and each byte that is no UTF-8. */
 struct slice sqs_text_clean(struct arena *arena, struct slice text);

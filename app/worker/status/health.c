@@ -29,11 +29,7 @@ struct health_check {
     const struct gate *gate;
 };
 
-static void health_build(struct pg_job *job, struct pg_params *params)
-{
-    (void)job;
-    (void)params;
-}
+static void health_build(struct pg_job *, struct pg_params *) {}
 
 /* NULL when the database gave no answer about it. */
 static const char *schema_state(const struct pg_outcome *outcome)

@@ -160,11 +160,7 @@ struct scrape {
     struct request *r;
 };
 
-static void scrape_build(struct pg_job *job, struct pg_params *params)
-{
-    (void)job;
-    (void)params;
-}
+static void scrape_build(struct pg_job *, struct pg_params *) {}
 
 static void scrape_done(struct pg_job *job, const struct pg_outcome *outcome)
 {

@@ -16,9 +16,9 @@ struct stream_sinks {
 
 /* push_items of a cycle, from a validated text; absent = none. source: the cycle's partition.
  * Returns 0 or the HTTP status. */
-MUST_CHECK int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
-                                  const struct uuid *source, struct stream_sinks *out,
-                                  struct err *err);
+[[nodiscard]] int stream_sinks_parse(struct worker *w, struct json_value array, struct request *r,
+                                     const struct uuid *source, struct stream_sinks *out,
+                                     struct err *err);
 
 /* Makes the segments of what is not known to be a duplicate. The links must have been read. */
 void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena);
@@ -26,7 +26,7 @@ void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena);
 /* In the results below, every row but the last is that of a segment. */
 
 /* Takes the duplicates that the rows name out; false when they name none. */
-MUST_CHECK bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r);
+[[nodiscard]] bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r);
 
 /* After the commit: offsets, what this host remembers, wake-ups.
  * retry: an earlier try may have committed instead, so the dedup index learns nothing. */

@@ -204,9 +204,8 @@ static void state_build(struct pg_job *job, struct pg_params *params)
     pg_param_int8(params, STATE_MAX_BYTES);
 }
 
-static int state_render(struct admin_call *admin, const PGresult *r, struct buf *body)
+static int state_render(struct admin_call *, const PGresult *r, struct buf *body)
 {
-    (void)admin;
     BUF_PUT_LITERAL(body, "{\"success\":true,\"rows\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         if (row > 0)

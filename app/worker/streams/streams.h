@@ -18,12 +18,12 @@ void streams_handle_claim(const struct route_call *c);
 void streams_handle_cycle(const struct route_call *c);
 
 /* The key of a piece of state: a string without NUL, at most STREAMS_KEY_BYTES. */
-MUST_CHECK bool streams_key(struct json_value v, struct arena *arena, struct slice *out,
-                            struct err *err);
+[[nodiscard]] bool streams_key(struct json_value v, struct arena *arena, struct slice *out,
+                               struct err *err);
 
 /* json_field_body() with the error texts that stream clients know. */
-MUST_CHECK bool streams_read_body(struct request *r, const struct json_field *fields, size_t count,
-                                  struct err *err);
+[[nodiscard]] bool streams_read_body(struct request *r, const struct json_field *fields,
+                                     size_t count, struct err *err);
 
 /* Number of elements. */
 size_t streams_count(struct json_value array);

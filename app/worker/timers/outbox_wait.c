@@ -41,11 +41,10 @@ static void wait_begin(struct outbox_wait *wait, uint64_t now)
     wait->until_ms = patient_ms < halfway_ms ? patient_ms : halfway_ms;
 }
 
-static int look_render(struct admin_call *look, const PGresult *r, struct buf *body)
+static int look_render(struct admin_call *look, const PGresult *r, struct buf *)
 {
     struct outbox_wait *wait = TABLE_OWNER(look, struct outbox_wait, look);
     uint64_t now = loop_now_ms(look->w->loop);
-    (void)body;
     wait->drained = PQntuples(r) == 0;
     if (!wait->drained && wait->upto == 0) {
         wait->upto = pg_get_int8(r, 0, LOOK_UPTO);

@@ -45,15 +45,16 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
 
 /* array: of operations, from a validated text. rider: `key` is understood too, and a string in
  * `payload` that is not base64 of JSON is taken as it is. */
-MUST_CHECK bool timer_ops_parse(struct worker *w, struct json_value array, bool rider,
-                                struct request *r, struct timer_ops *out, struct refusal *refusal);
+[[nodiscard]] bool timer_ops_parse(struct worker *w, struct json_value array, bool rider,
+                                   struct request *r, struct timer_ops *out,
+                                   struct refusal *refusal);
 
 /* Whether any of them is a schedule: cancels store nothing. */
 bool timer_ops_schedule(const struct timer_ops *ops);
 
 /* key_guard_refuses() for each schedule. True: r was answered. */
-MUST_CHECK bool timer_ops_lack_key(struct worker *w, struct request *r,
-                                   const struct timer_ops *ops);
+[[nodiscard]] bool timer_ops_lack_key(struct worker *w, struct request *r,
+                                      const struct timer_ops *ops);
 
 /* Opens an audit record for each cancel. `pg` is the call that will run them. */
 void timer_ops_audit_open(struct timer_ops *ops, struct request *r, const struct pg_call *pg);

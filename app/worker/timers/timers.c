@@ -434,9 +434,8 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
     return 200;
 }
 
-static int count_render(struct admin_call *call, const PGresult *r, struct buf *body)
+static int count_render(struct admin_call *, const PGresult *r, struct buf *body)
 {
-    (void)call;
     BUF_PUT_LITERAL(body, "{\"count\":");
     buf_put_int(body, pg_get_int8(r, 0, 0));
     buf_putc(body, '}');

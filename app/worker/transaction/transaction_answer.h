@@ -16,7 +16,7 @@ void transaction_diagnose(struct transaction *t);
 void transaction_refuse_link(struct transaction *t, bool too_large);
 void transaction_refuse_conflict(struct transaction *t, const struct push_conflict *conflict);
 /* True: an item has a condition that it cannot have, and the request was answered. */
-MUST_CHECK bool transaction_refuse_misplaced(struct transaction *t);
+[[nodiscard]] bool transaction_refuse_misplaced(struct transaction *t);
 
 /* For a statement that has failed. reason: of the refusal, if the error is unexpected. */
 void transaction_answer_failure(struct transaction *t, const struct pg_outcome *outcome,

@@ -22,6 +22,6 @@ void transaction_letters_add(struct transaction *t, struct slice detail);
 extern const struct pg_statement transaction_letters_statement;
 void transaction_letters_build(struct pg_job *job, struct pg_params *params);
 /* Takes its result. Returns whether all are read. */
-MUST_CHECK bool transaction_letters_take(struct transaction *t, const PGresult *r);
+[[nodiscard]] bool transaction_letters_take(struct transaction *t, const PGresult *r);
 
 #endif

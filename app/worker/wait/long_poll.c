@@ -22,9 +22,8 @@ struct poll_list {
 
 static void poll_wake(struct long_poll *poll);
 
-static void list_wake(struct waiter *waiter, uint64_t queue, uint64_t partition, uint64_t group)
+static void list_wake(struct waiter *waiter, uint64_t, uint64_t partition, uint64_t group)
 {
-    (void)queue;
     struct long_poll *first =
         FAIR_FIRST(TABLE_OWNER(waiter, struct poll_watch, waiter)->list, struct long_poll);
     /* The end of a group's lease concerns only pops. */

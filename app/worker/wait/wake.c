@@ -40,9 +40,8 @@ struct wake_out {
 };
 
 /* Records are written several at a time; a reader may see a run of them. */
-static void wake_read(struct loop_io *io, uint32_t events)
+static void wake_read(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct wake_out *wake = TABLE_OWNER(io, struct wake_out, in);
     struct wake_record records[WAKE_WRITE_MAX];
     ssize_t n = read(io->fd, records, sizeof records);

@@ -13,7 +13,7 @@ struct wake_callbacks {
 };
 
 /* Opens this worker's wake FIFO and starts listening. */
-MUST_CHECK bool wake_start(struct worker *w, struct wake_callbacks on, struct err *err);
+[[nodiscard]] bool wake_start(struct worker *w, struct wake_callbacks on, struct err *err);
 void wake_stop(struct worker *w);
 
 /* Says that there may be work: hashes as in struct wake_record, 0 = any. This worker's own parked

@@ -7,6 +7,6 @@
 void workers_handle_list(const struct route_call *c);
 void workers_handle_heartbeat(const struct route_call *c);
 
-MUST_CHECK bool workers_check_id(struct slice id, struct err *err);
+[[nodiscard]] bool workers_check_id(struct slice id, struct err *err);
 
 #endif

@@ -54,7 +54,7 @@ static int filter_install(uint32_t further_call)
 }
 
 /* Lets each call continue after the delay. An ioctl fails if its caller has been killed. */
-__attribute__((noreturn)) static void calls_delay(int listener, int64_t delay_ns)
+[[noreturn]] static void calls_delay(int listener, int64_t delay_ns)
 {
     static uint64_t ids[MAX_HELD];
     static int64_t due_ns[MAX_HELD];

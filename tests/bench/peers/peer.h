@@ -115,7 +115,7 @@ const char *session_queue(const struct session *s, int queue);
 void session_confirmed(struct session *s, int count);
 /* a request was answered by an error, or something else is wrong: a run with errors measures
  * nothing, so it ends here; */
-_Noreturn void session_failed(const struct session *s, struct slice text);
+[[noreturn]] void session_failed(const struct session *s, struct slice text);
 /* a message arrived, with what the broker says of earlier deliveries; */
 void session_message(struct session *s, struct slice payload, bool again);
 /* the open request is answered in full, by fewer messages than it asked for or by all; */

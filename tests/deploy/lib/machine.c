@@ -16,9 +16,8 @@ static unsigned long machine_number(const char *name)
     return text != NULL ? strtoul(text, NULL, 10) : 0;
 }
 
-int sched_getaffinity(pid_t pid, size_t cpusetsize, cpu_set_t *cpuset)
+int sched_getaffinity(pid_t, size_t cpusetsize, cpu_set_t *cpuset)
 {
-    (void)pid;
     CPU_ZERO_S(cpusetsize, cpuset);
     for (size_t core = 0; core < machine_number("MACHINE_CORES"); core++)
         CPU_SET_S(core, cpusetsize, cpuset);
@@ -46,9 +45,8 @@ int getrlimit(__rlimit_resource_t resource, struct rlimit *rlimits)
     return 0;
 }
 
-int fstatvfs(int fildes, struct statvfs *buf)
+int fstatvfs(int, struct statvfs *buf)
 {
-    (void)fildes;
     fsblkcnt_t blocks = machine_number("MACHINE_SHM_MB");
     *buf = (struct statvfs){.f_frsize = 1 << 20, .f_blocks = blocks, .f_bavail = blocks};
     return 0;

@@ -18,9 +18,8 @@ static struct key_set keys;
 static struct arena arena;
 static struct token token;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     settings = (struct settings){
 #define FLAG(field, name, dflt, ...)   .field = (dflt),
 #define NUMBER(field, name, dflt, ...) .field = (dflt),
@@ -32,9 +31,8 @@ static int set_up(void **state)
     return key_set_load(&keys, &settings, NULL) ? 0 : -1;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     key_set_free(&keys);
     arena_free(&arena);
     return 0;
@@ -83,9 +81,8 @@ static void expect_tenant(const char *members, const char *tenant)
     assert_string_equal(arena_cstr(&arena, token.caller.tenant), tenant);
 }
 
-static void reads_text_beyond_ascii(void **state)
+static void reads_text_beyond_ascii(void **)
 {
-    (void)state;
     static const char *const spellings[] = {"'sub':'José 😀','名':'é'",
                                             "'sub':'Jos\\u00e9 \\ud83d\\ude00'"};
     for (size_t i = 0; i < COUNT(spellings); i++) {
@@ -94,17 +91,15 @@ static void reads_text_beyond_ascii(void **state)
     }
 }
 
-static void refuses_what_is_not_json(void **state)
+static void refuses_what_is_not_json(void **)
 {
-    (void)state;
     static const char *const broken[] = {"'a':'\xff'", "'a':1,", "/**/", "'a':TRUE", "}{", "'a"};
     for (size_t i = 0; i < COUNT(broken); i++)
         expect(broken[i], TOKEN_BAD_CLAIMS);
 }
 
-static void finds_nested_claims_and_prefers_the_exact_name(void **state)
+static void finds_nested_claims_and_prefers_the_exact_name(void **)
 {
-    (void)state;
     settings.jwt_tenant_claim = "a.b.c";
     expect_tenant("'a':{'b':{'c':'deep'}}", "deep");
     expect_tenant("'a':{'b.c':'inner'}", "inner");
@@ -113,9 +108,8 @@ static void finds_nested_claims_and_prefers_the_exact_name(void **state)
     expect("'a':{'b':{'c':'deep'}},'a.b.c':null", TOKEN_BAD_TENANT);
 }
 
-static void refuses_an_unreadable_tenant(void **state)
+static void refuses_an_unreadable_tenant(void **)
 {
-    (void)state;
     static const char *const unreadable[] = {
         "'m':{'t':null}", "'m':{'t':7}",  "'m':{'t':{}}",          "'m':{'t':['a']}",
         "'m':{'t':true}", "'m':{'t':''}", "'m':{'t':'a\\u0000b'}",
@@ -137,9 +131,8 @@ static void refuses_an_unreadable_tenant(void **state)
     expect_tenant("'t':'a','m':{'t':'b'}", "a");
 }
 
-static void decides_who_is_an_operator(void **state)
+static void decides_who_is_an_operator(void **)
 {
-    (void)state;
     settings.jwt_tenant_claim = "m.t";
     expect_roles("'role':'admin'", OPERATOR);
     expect_roles("'role':'admin','m':{}", ROLE_ADMIN);
@@ -157,9 +150,8 @@ static void decides_who_is_an_operator(void **state)
 }
 
 /* The expected ids are from Python's uuid.uuid5(). */
-static void derives_tenant_ids(void **state)
+static void derives_tenant_ids(void **)
 {
-    (void)state;
     settings.jwt_tenant_claim = "t";
     settings.jwt_tenant_from_name = true;
     expect_tenant("'t':'org_a1b2c3'", "26b74922-3c12-5774-8d8b-bd3c24459f33");
@@ -169,9 +161,8 @@ static void derives_tenant_ids(void **state)
     expect("'t':7", TOKEN_BAD_TENANT);
 }
 
-static void never_takes_unreadable_queues_for_all(void **state)
+static void never_takes_unreadable_queues_for_all(void **)
 {
-    (void)state;
     expect("'m':{'queues':['a']}", TOKEN_VALID); /* the setting has its default */
     expect("'limits':{'queues':10},'resource_access':{'queues':{'roles':[]}}", TOKEN_VALID);
     assert_false(token.caller.confined);
@@ -187,18 +178,16 @@ static void never_takes_unreadable_queues_for_all(void **state)
     expect("'queues':['a']", TOKEN_MISPLACED_QUEUES);
 }
 
-static void grants_no_role_for_an_unreadable_claim(void **state)
+static void grants_no_role_for_an_unreadable_claim(void **)
 {
-    (void)state;
     settings.jwt_roles_array_claim = "m.roles";
     expect_roles("'m':{'roles':[7,'read-only']},'role':null", ROLE_READ_ONLY);
     expect_roles("'m':'admin','roles':['admin'],'n':{'role':'admin'}", 0);
     expect_roles("'m':{'roles':[['admin']]},'role':{'admin':true}", 0);
 }
 
-static void splits_only_scopes_at_spaces(void **state)
+static void splits_only_scopes_at_spaces(void **)
 {
-    (void)state;
     expect_roles("'role':'Billing admin','roles':['not admin'],'scope':'admin'", 0);
     settings.jwt_roles_claim = "scp";
     settings.jwt_roles_array_claim = "scope";
@@ -207,9 +196,8 @@ static void splits_only_scopes_at_spaces(void **state)
                  ROLE_READ_WRITE | ROLE_READ_ONLY);
 }
 
-static void accepts_several_names_for_a_role(void **state)
+static void accepts_several_names_for_a_role(void **)
 {
-    (void)state;
     settings.jwt_role_read_only = ",one, Queue readers ,,three,";
     settings.jwt_role_write_only = "CN=Writers,OU=Groups";
     settings.jwt_role_read_write = "Sales, Europe";
@@ -221,9 +209,8 @@ static void accepts_several_names_for_a_role(void **state)
     expect_roles("'roles':['','Queue','one,three','OU=Groups','CN=Writers']", 0);
 }
 
-static void takes_the_client_id_only_without_an_audience(void **state)
+static void takes_the_client_id_only_without_an_audience(void **)
 {
-    (void)state;
     settings.jwt_audience = "one,two";
     expect("'aud':['x','two']", TOKEN_VALID);
     expect("'client_id':'one'", TOKEN_VALID);

@@ -9,15 +9,12 @@
 
 #include <cmocka.h>
 
-#include <stdalign.h>
-
-static void allocations_are_aligned_and_apart(void **state)
+static void allocations_are_aligned_and_apart(void **)
 {
     enum { COUNT = 3000 };
     static char *at[COUNT];
     static size_t sizes[COUNT];
     struct arena a = {0};
-    (void)state;
     for (size_t i = 0; i < COUNT; i++) {
         sizes[i] = i * 37 % 700 + (i % 500 == 0 ? 10000 : 0);
         at[i] = arena_alloc(&a, sizes[i]);
@@ -32,10 +29,9 @@ static void allocations_are_aligned_and_apart(void **state)
     assert_true(a.head == NULL && a.next == NULL && a.end == NULL);
 }
 
-static void it_can_be_used_again_after_free(void **state)
+static void it_can_be_used_again_after_free(void **)
 {
     struct arena a = {0};
-    (void)state;
     arena_free(&a); /* of nothing */
     for (int i = 0; i < 3; i++) {
         memset(arena_alloc(&a, 100), 1, 100);
@@ -43,10 +39,9 @@ static void it_can_be_used_again_after_free(void **state)
     }
 }
 
-static void arrays_are_zeroed(void **state)
+static void arrays_are_zeroed(void **)
 {
     struct arena a = {0};
-    (void)state;
     memset(arena_alloc(&a, 2000), 0xff, 2000);
     uint64_t *p = arena_zarray(&a, 1000, sizeof *p);
     for (size_t i = 0; i < 1000; i++)
@@ -55,11 +50,10 @@ static void arrays_are_zeroed(void **state)
     arena_free(&a);
 }
 
-static void copies(void **state)
+static void copies(void **)
 {
     struct arena a = {0};
     char text[] = "a\0b";
-    (void)state;
     struct slice s = arena_copy(&a, (struct slice){text, 3});
     char *c = arena_cstr(&a, (struct slice){text, 1});
     text[0] = 'z';
@@ -77,9 +71,8 @@ static void copies(void **state)
     arena_free(&a);
 }
 
-static void a_growing_array_keeps_its_elements(void **state)
+static void a_growing_array_keeps_its_elements(void **)
 {
-    (void)state;
     enum { COUNT = 100 };
     struct arena a = {0};
     size_t *array = NULL;
@@ -108,9 +101,8 @@ static void size_that_overflows(void)
     (void)p;
 }
 
-static void sizes_that_overflow_die(void **state)
+static void sizes_that_overflow_die(void **)
 {
-    (void)state;
     assert_true(died_in(array_that_overflows));
     assert_true(died_in(size_that_overflows));
 }

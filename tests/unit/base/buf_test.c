@@ -9,10 +9,9 @@
 
 #include <cmocka.h>
 
-static void it_grows_and_keeps_what_it_has(void **state)
+static void it_grows_and_keeps_what_it_has(void **)
 {
     struct buf b = {0};
-    (void)state;
     for (unsigned i = 0; i < 100000; i++)
         buf_putc(&b, (char)(i % 251));
     assert_int_equal(b.n, 100000);
@@ -24,10 +23,9 @@ static void it_grows_and_keeps_what_it_has(void **state)
     buf_free(&b);
 }
 
-static void puts_of_every_kind(void **state)
+static void puts_of_every_kind(void **)
 {
     struct buf b = {0};
-    (void)state;
     buf_put(&b, NULL, 0);
     buf_put_slice(&b, (struct slice){NULL, 0});
     assert_null(b.p); /* nothing costs nothing */
@@ -38,10 +36,9 @@ static void puts_of_every_kind(void **state)
     buf_free(&b);
 }
 
-static void clearing_keeps_the_memory(void **state)
+static void clearing_keeps_the_memory(void **)
 {
     struct buf b = {0};
-    (void)state;
     buf_reserve(&b, 1000);
     char *p = b.p;
     size_t cap = b.cap;
@@ -55,10 +52,9 @@ static void clearing_keeps_the_memory(void **state)
     buf_free(&b);
 }
 
-static void reserving_exactly_what_is_left_does_not_grow(void **state)
+static void reserving_exactly_what_is_left_does_not_grow(void **)
 {
     struct buf b = {0};
-    (void)state;
     buf_putc(&b, 'x');
     size_t cap = b.cap;
     buf_reserve(&b, cap - 1);
@@ -68,11 +64,10 @@ static void reserving_exactly_what_is_left_does_not_grow(void **state)
     buf_free(&b);
 }
 
-static void printing(void **state)
+static void printing(void **)
 {
     struct buf b = {0};
     char big[5001];
-    (void)state;
     memset(big, 'y', sizeof big);
     big[5000] = '\0';
     buf_printf(&b, "%s", "");
@@ -93,7 +88,7 @@ static void printing(void **state)
     }
 }
 
-static void decimal_numbers(void **state)
+static void decimal_numbers(void **)
 {
     static const struct {
         int64_t value;
@@ -106,7 +101,6 @@ static void decimal_numbers(void **state)
                  {INT64_MAX, "9223372036854775807"},
                  {INT64_MIN, "-9223372036854775808"}};
     struct buf b = {0};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         buf_clear(&b);
         buf_put_int(&b, cases[i].value);
@@ -129,9 +123,8 @@ static void reserve_what_wraps(void)
     buf_reserve(&b, SIZE_MAX / 2);
 }
 
-static void sizes_that_overflow_die(void **state)
+static void sizes_that_overflow_die(void **)
 {
-    (void)state;
     assert_true(died_in(reserve_everything));
     assert_true(died_in(reserve_what_wraps));
 }

@@ -20,9 +20,8 @@ static void assert_iso(int64_t wall_us, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void known_instants(void **state)
+static void known_instants(void **)
 {
-    (void)state;
     assert_iso(0, "1970-01-01T00:00:00.000000Z");
     assert_iso(1, "1970-01-01T00:00:00.000001Z");
     assert_iso(-1, "1969-12-31T23:59:59.999999Z");
@@ -33,9 +32,8 @@ static void known_instants(void **state)
     assert_iso(INT64_C(4107542400000000), "2100-03-01T00:00:00.000000Z"); /* no leap year */
 }
 
-static void years_are_clamped(void **state)
+static void years_are_clamped(void **)
 {
-    (void)state;
     assert_iso(INT64_C(253402300799999999), "9999-12-31T23:59:59.999999Z");
     assert_iso(INT64_C(253402300800000000), "9999-12-31T23:59:59.999999Z");
     assert_iso(INT64_MAX, "9999-12-31T23:59:59.999999Z");
@@ -45,9 +43,8 @@ static void years_are_clamped(void **state)
 }
 
 /* Against the C library, every 40 days or so from 1900 to 2200. */
-static void as_the_c_library_has_it(void **state)
+static void as_the_c_library_has_it(void **)
 {
-    (void)state;
     for (int64_t s = -INT64_C(2208988800); s < INT64_C(7258118400); s += 3456789) {
         time_t t = (time_t)s;
         struct tm tm;
@@ -59,10 +56,9 @@ static void as_the_c_library_has_it(void **state)
     }
 }
 
-static void clocks_agree_with_the_system(void **state)
+static void clocks_agree_with_the_system(void **)
 {
     struct timespec ts;
-    (void)state;
     uint64_t us = clock_mono_us(), ms = clock_mono_ms();
     assert_int_equal(clock_gettime(CLOCK_MONOTONIC, &ts), 0);
     uint64_t later = (uint64_t)ts.tv_sec * 1000000u + (uint64_t)ts.tv_nsec / 1000u;

@@ -12,10 +12,9 @@
 
 #include <string.h>
 
-static void texts_and_prefixes(void **state)
+static void texts_and_prefixes(void **)
 {
     struct err err;
-    (void)state;
     assert_false(err_set(&err, "fd %d: %s", 7, "gone"));
     assert_string_equal(err.text, "fd 7: gone");
     assert_false(err_prefix(&err, "%s[%d]", "items", 3));
@@ -25,11 +24,10 @@ static void texts_and_prefixes(void **state)
 }
 
 /* Texts of 1 to 4 byte characters, cut at every alignment, stay UTF-8 and as long as they can. */
-static void a_cut_text_stays_utf8(void **state)
+static void a_cut_text_stays_utf8(void **)
 {
     static const char *const characters[] = {"a", "\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x98\x80"};
     struct err err;
-    (void)state;
     for (size_t i = 0; i < 4; i++) {
         for (size_t shift = 0; shift < 8; shift++) {
             char text[1024] = "";
@@ -47,11 +45,10 @@ static void a_cut_text_stays_utf8(void **state)
     }
 }
 
-static void what_fits_exactly_is_not_cut(void **state)
+static void what_fits_exactly_is_not_cut(void **)
 {
     struct err err;
     char text[sizeof err.text];
-    (void)state;
     memset(text, 'x', sizeof text);
     memcpy(text + sizeof text - 4, "\xe2\x82\xac", 4);
     assert_false(err_set(&err, "%s", text));
@@ -69,9 +66,8 @@ static void allocate_too_much(void)
     (void)p;
 }
 
-static void dying(void **state)
+static void dying(void **)
 {
-    (void)state;
     assert_true(died_in(call_die));
 #ifndef __SANITIZE_ADDRESS__ /* which ends the process in its own way */
     assert_true(died_in(allocate_too_much));

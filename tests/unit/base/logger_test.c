@@ -14,9 +14,8 @@
 
 #include <cmocka.h>
 
-static void text_is_escaped(void **state)
+static void text_is_escaped(void **)
 {
-    (void)state;
     const struct logger_field fields[] = {
         {"absent", {0}}, {"queue", SLICE_LITERAL("\"\\\n\0\x1b\xc2\x9b\xe2\x80\xa8\xff é")}};
     struct logger_line line;
@@ -27,9 +26,8 @@ static void text_is_escaped(void **state)
                         "more like it were left out)\n");
 }
 
-static void random_bytes_give_one_json_line(void **state)
+static void random_bytes_give_one_json_line(void **)
 {
-    (void)state;
     unsigned seed = 1;
     for (size_t size = 1; size < 3000; size += 13) {
         char bytes[3000] = {0};
@@ -54,9 +52,8 @@ static void random_bytes_give_one_json_line(void **state)
     }
 }
 
-static void long_values_displace_no_field(void **state)
+static void long_values_displace_no_field(void **)
 {
-    (void)state;
     static const char names[][2] = {"a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l"};
     enum { COUNT = sizeof names / sizeof *names };
     char quotes[600];
@@ -74,9 +71,8 @@ static void long_values_displace_no_field(void **state)
     assert_string_equal(line.text + line.n - 5, "...\"\n");
 }
 
-static void interleaved_kinds_are_limited_separately(void **state)
+static void interleaved_kinds_are_limited_separately(void **)
 {
-    (void)state;
     int admitted = 0;
     for (int i = 0; i < 5000; i++) {
         char kind[16];
@@ -86,9 +82,8 @@ static void interleaved_kinds_are_limited_separately(void **state)
     assert_int_equal(admitted, 100 * 10);
 }
 
-static void syslog_falls_back_to_stderr(void **state)
+static void syslog_falls_back_to_stderr(void **)
 {
-    (void)state;
     char dir[] = "/tmp/queen-logger-XXXXXX", output[128], expected[128], got[256] = {0};
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     assert_non_null(mkdtemp(dir));
@@ -118,9 +113,8 @@ static void syslog_falls_back_to_stderr(void **state)
 }
 
 /* Neither the syslog daemon nor the reader of stderr reads until all lines are written. */
-static void blocked_outputs_lose_no_audit_line(void **state)
+static void blocked_outputs_lose_no_audit_line(void **)
 {
-    (void)state;
     enum { LINES = 3000 };
     char dir[] = "/tmp/queen-logger-XXXXXX", output[128], path[128], got[256];
     struct sockaddr_un address = {.sun_family = AF_UNIX};

@@ -25,17 +25,15 @@ static struct loop *loop;
 static struct err err;
 static char trace[256]; /* what ran, a letter each */
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     loop = loop_new();
     trace[0] = '\0';
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     loop_free(loop);
     loop_free(NULL);
     return 0;
@@ -99,10 +97,9 @@ static void source_watch(struct source *s)
         fail_msg("%s", err.text);
 }
 
-static void ready_descriptors_are_handled(void **state)
+static void ready_descriptors_are_handled(void **)
 {
     struct source a, b;
-    (void)state;
     source_open(&a, 'a');
     source_open(&b, 'b');
     source_watch(&a);
@@ -122,11 +119,10 @@ static void ready_descriptors_are_handled(void **state)
     (void)close(b.fd);
 }
 
-static void unwatching_what_never_was_watched_is_safe(void **state)
+static void unwatching_what_never_was_watched_is_safe(void **)
 {
     struct source a;
     struct loop_io zeroed = {0}, *never = &zeroed;
-    (void)state;
     loop_unwatch(loop, never);
     source_open(&a, 'a');
     source_watch(&a); /* has slot 0 */
@@ -139,20 +135,18 @@ static void unwatching_what_never_was_watched_is_safe(void **state)
     (void)close(a.fd);
 }
 
-static void counting_ready(struct loop_io *io, uint32_t events)
+static void counting_ready(struct loop_io *io, uint32_t)
 {
     struct source *s = TABLE_OWNER(io, struct source, io);
-    (void)events;
     if (++s->count == 3) {
         source_drain(s);
         loop_stop(loop);
     }
 }
 
-static void events_are_level_triggered(void **state)
+static void events_are_level_triggered(void **)
 {
     struct source a;
-    (void)state;
     source_open(&a, 'a');
     assert_true(loop_watch(loop, &a.io, a.fd, EPOLLIN, counting_ready, &err));
     source_signal(&a);
@@ -162,10 +156,9 @@ static void events_are_level_triggered(void **state)
     (void)close(a.fd);
 }
 
-static void the_second_of_a_round_is_not_told_when_the_first_removed_it(void **state)
+static void the_second_of_a_round_is_not_told_when_the_first_removed_it(void **)
 {
     struct source a, b, last;
-    (void)state;
     source_open(&a, 'a');
     source_open(&b, 'b');
     source_open(&last, '.');
@@ -193,10 +186,9 @@ static void the_second_of_a_round_is_not_told_when_the_first_removed_it(void **s
  * number and the same slot: the old event must not reach the new watch. */
 static struct source pair[2], fresh;
 
-static void replacing_ready(struct loop_io *io, uint32_t events)
+static void replacing_ready(struct loop_io *io, uint32_t)
 {
     struct source *s = TABLE_OWNER(io, struct source, io), *other = s == pair ? pair + 1 : pair;
-    (void)events;
     s->count++;
     source_drain(s);
     loop_unwatch(loop, &other->io);
@@ -208,9 +200,8 @@ static void replacing_ready(struct loop_io *io, uint32_t events)
     loop_stop(loop);
 }
 
-static void an_old_event_does_not_reach_a_new_watch(void **state)
+static void an_old_event_does_not_reach_a_new_watch(void **)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         source_open(&pair[i], 'p');
         assert_true(loop_watch(loop, &pair[i].io, pair[i].fd, EPOLLIN, replacing_ready, &err));
@@ -239,10 +230,9 @@ static void both_ready(struct loop_io *io, uint32_t events)
         loop_stop(loop);
 }
 
-static void rewatching_changes_the_events(void **state)
+static void rewatching_changes_the_events(void **)
 {
     struct source a;
-    (void)state;
     source_open(&a, 'a');
     assert_true(loop_watch(loop, &a.io, a.fd, EPOLLOUT, both_ready, &err));
     loop_run(loop);
@@ -251,10 +241,9 @@ static void rewatching_changes_the_events(void **state)
     (void)close(a.fd);
 }
 
-static void a_descriptor_that_cannot_be_watched_is_an_error(void **state)
+static void a_descriptor_that_cannot_be_watched_is_an_error(void **)
 {
     struct source a;
-    (void)state;
     source_open(&a, 'a');
     assert_false(loop_watch(loop, &a.io, -1, EPOLLIN, source_ready, &err));
     assert_non_null(strstr(err.text, "fd -1"));
@@ -271,11 +260,10 @@ static void a_descriptor_that_cannot_be_watched_is_an_error(void **state)
     (void)close(a.fd);
 }
 
-static void many_descriptors(void **state)
+static void many_descriptors(void **)
 {
     enum { COUNT = 500 };
     static struct source many[COUNT];
-    (void)state;
     for (int round = 0; round < 2; round++) {
         for (int i = 0; i < COUNT; i++) {
             source_open(&many[i], 'm');
@@ -323,11 +311,10 @@ static struct alarm alarm_of(char letter)
     return (struct alarm){.timer.fire = alarm_fire, .letter = letter};
 }
 
-static void deadlines_fire_in_order_and_once(void **state)
+static void deadlines_fire_in_order_and_once(void **)
 {
     struct alarm a = alarm_of('a'), b = alarm_of('b'), c = alarm_of('c'), d = alarm_of('d');
     uint64_t now = clock_mono_ms();
-    (void)state;
     loop_timer_set(loop, &c.timer, now - 1);
     loop_timer_set(loop, &a.timer, now - 3);
     loop_timer_set(loop, &d.timer, now + 5);
@@ -340,11 +327,10 @@ static void deadlines_fire_in_order_and_once(void **state)
     assert_false(loop_timer_armed(&a.timer));
 }
 
-static void deadlines_are_moved_and_cancelled(void **state)
+static void deadlines_are_moved_and_cancelled(void **)
 {
     struct alarm a = alarm_of('a'), b = alarm_of('b'), c = alarm_of('c'), last = alarm_of('.');
     uint64_t now = clock_mono_ms();
-    (void)state;
     loop_timer_set(loop, &a.timer, now - 9);
     loop_timer_set(loop, &b.timer, now - 8);
     loop_timer_set(loop, &c.timer, now - 7);
@@ -358,11 +344,10 @@ static void deadlines_are_moved_and_cancelled(void **state)
     assert_string_equal(trace, "ca.");
 }
 
-static void a_deadline_may_cancel_another_that_is_due(void **state)
+static void a_deadline_may_cancel_another_that_is_due(void **)
 {
     struct alarm a = alarm_of('a'), b = alarm_of('b'), last = alarm_of('.');
     uint64_t now = clock_mono_ms();
-    (void)state;
     loop_timer_set(loop, &a.timer, now - 3);
     loop_timer_set(loop, &b.timer, now - 2);
     loop_timer_set(loop, &last.timer, now - 1);
@@ -372,11 +357,10 @@ static void a_deadline_may_cancel_another_that_is_due(void **state)
     assert_string_equal(trace, "a.");
 }
 
-static void a_deadline_set_for_now_does_not_starve_descriptors(void **state)
+static void a_deadline_set_for_now_does_not_starve_descriptors(void **)
 {
     struct alarm busy = alarm_of('t');
     struct source a;
-    (void)state;
     source_open(&a, 'a');
     source_watch(&a);
     source_signal(&a);
@@ -400,14 +384,13 @@ static void ordered_fire(struct loop_timer *timer)
     fired++;
 }
 
-static void stop_fire(struct loop_timer *timer)
+static void stop_fire(struct loop_timer *)
 {
-    (void)timer;
     loop_stop(loop);
 }
 
 /* Random sets, moves and cancels: what is left fires in order. */
-static void the_heap_holds_under_random_use(void **state)
+static void the_heap_holds_under_random_use(void **)
 {
     enum { COUNT = 2000 };
     static struct loop_timer timers[COUNT];
@@ -415,7 +398,6 @@ static void the_heap_holds_under_random_use(void **state)
     uint64_t now = clock_mono_ms();
     uint32_t seed = 1;
     size_t armed = 0;
-    (void)state;
     assert_true(now > 1000);
     for (int i = 0; i < 50000; i++) {
         seed = seed * 1664525u + 1013904223u;
@@ -462,20 +444,18 @@ static struct job job_of(char letter)
 
 static struct job *queued_by_event;
 
-static void queueing_ready(struct loop_io *io, uint32_t events)
+static void queueing_ready(struct loop_io *io, uint32_t)
 {
     struct source *s = TABLE_OWNER(io, struct source, io);
-    (void)events;
     note(s->letter);
     source_drain(s);
     loop_task_queue(loop, &queued_by_event->task);
 }
 
-static void a_task_runs_once_after_all_events_of_the_round(void **state)
+static void a_task_runs_once_after_all_events_of_the_round(void **)
 {
     struct source a, b;
     struct job flush = job_of('F');
-    (void)state;
     flush.stop = true;
     queued_by_event = &flush;
     source_open(&a, 'e');
@@ -492,10 +472,9 @@ static void a_task_runs_once_after_all_events_of_the_round(void **state)
     (void)close(b.fd);
 }
 
-static void tasks_run_in_order_and_may_queue_and_be_cancelled(void **state)
+static void tasks_run_in_order_and_may_queue_and_be_cancelled(void **)
 {
     struct job a = job_of('a'), b = job_of('b'), c = job_of('c'), d = job_of('d');
-    (void)state;
     a.next = &c;
     d.stop = true;
     loop_task_queue(loop, &a.task); /* before the loop runs: it does not sleep on them */
@@ -508,9 +487,8 @@ static void tasks_run_in_order_and_may_queue_and_be_cancelled(void **state)
     assert_string_equal(trace, "adc");
 }
 
-static void never_ends(struct loop_task *task)
+static void never_ends(struct loop_task *)
 {
-    (void)task;
     for (;;)
         ;
 }
@@ -554,9 +532,8 @@ static void run_busily(void)
     loop_run(loop);
 }
 
-static void a_round_that_does_not_end_ends_the_process(void **state)
+static void a_round_that_does_not_end_ends_the_process(void **)
 {
-    (void)state;
     assert_true(died_in(run_without_end));
     assert_false(died_in(run_busily));
 }

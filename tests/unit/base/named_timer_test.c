@@ -16,31 +16,27 @@ enum { USUAL_MS = 250 };
 
 static char directory[] = "/tmp/queen-timers-XXXXXX";
 
-static int make_files(void **state)
+static int make_files(void **)
 {
-    (void)state;
     return mkdtemp(directory) == NULL || chdir(directory) != 0 ||
            mknod("a.held", S_IFREG, 0) != 0 || mknod("b.skipped", S_IFREG, 0) != 0;
 }
 
-static int remove_files(void **state)
+static int remove_files(void **)
 {
-    (void)state;
     return unlink("a.held") != 0 || unlink("b.skipped") != 0 || rmdir(directory) != 0;
 }
 
-static void a_file_changes_only_its_timer(void **state)
+static void a_file_changes_only_its_timer(void **)
 {
-    (void)state;
     assert_int_equal(setenv("QUEEN_TEST_TIMERS", directory, 1), 0);
     assert_int_equal(named_timer_ms("a", USUAL_MS), NAMED_TIMER_HELD_MS);
     assert_int_equal(named_timer_ms("b", USUAL_MS), 0);
     assert_int_equal(named_timer_ms("c", USUAL_MS), USUAL_MS);
 }
 
-static void an_ordinary_process_ignores_files_in_its_directories(void **state)
+static void an_ordinary_process_ignores_files_in_its_directories(void **)
 {
-    (void)state;
     assert_int_equal(unsetenv("QUEEN_TEST_TIMERS"), 0);
     assert_int_equal(setenv("QUEEN_RUN_DIR", directory, 1), 0);
     assert_int_equal(named_timer_ms("a", USUAL_MS), USUAL_MS);

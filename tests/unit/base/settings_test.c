@@ -44,9 +44,8 @@ enum { ROWS = sizeof rows / sizeof *rows };
 static struct settings settings;
 static struct err err;
 
-static int clean(void **state)
+static int clean(void **)
 {
-    (void)state;
     return clearenv();
 }
 
@@ -89,9 +88,8 @@ static void assert_defaults(void)
     }
 }
 
-static void the_table_makes_sense(void **state)
+static void the_table_makes_sense(void **)
 {
-    (void)state;
     for (size_t i = 0; i < ROWS; i++) {
         assert_true(rows[i].min <= rows[i].dflt && rows[i].dflt <= rows[i].max);
         for (size_t k = 0; k < i; k++)
@@ -99,9 +97,8 @@ static void the_table_makes_sense(void **state)
     }
 }
 
-static void unset_and_empty_mean_default(void **state)
+static void unset_and_empty_mean_default(void **)
 {
-    (void)state;
     memset(&settings, 0x55, sizeof settings);
     load();
     assert_defaults();
@@ -122,10 +119,9 @@ static void assert_refused(const char *name, const char *value)
     assert_int_equal(unsetenv(name), 0);
 }
 
-static void numbers_have_ranges(void **state)
+static void numbers_have_ranges(void **)
 {
     char value[32];
-    (void)state;
     for (size_t i = 0; i < ROWS; i++) {
         const struct row *r = &rows[i];
         if (r->kind != KIND_NUMBER)
@@ -146,7 +142,7 @@ static void numbers_have_ranges(void **state)
     }
 }
 
-static void numbers_are_whole(void **state)
+static void numbers_are_whole(void **)
 {
     static const char *const bad[] = {"ten",
                                       "500ms",
@@ -160,17 +156,15 @@ static void numbers_are_whole(void **state)
                                       "500-",
                                       "99999999999999999999",
                                       "-99999999999999999999"};
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
         assert_refused("QUEEN_STMT_TIMEOUT_MS", bad[i]);
 }
 
-static void flags_have_four_spellings(void **state)
+static void flags_have_four_spellings(void **)
 {
     static const char *const yes[] = {"true", "1", "yes", "on", "TRUE", "Yes", "On"};
     static const char *const no[] = {"false", "0", "no", "off", "False", "NO", "OFF"};
     static const char *const bad[] = {"2", "y", "t", "tru", "true ", "enabled", "-1"};
-    (void)state;
     for (size_t i = 0; i < ROWS; i++) {
         const struct row *r = &rows[i];
         if (r->kind != KIND_FLAG)
@@ -188,18 +182,16 @@ static void flags_have_four_spellings(void **state)
     }
 }
 
-static void texts_are_taken_as_they_are(void **state)
+static void texts_are_taken_as_they_are(void **)
 {
-    (void)state;
     set("QUEEN_RUN_DIR", " /tmp/a b ");
     load();
     assert_string_equal(settings.run_dir, " /tmp/a b ");
 }
 
-static void secrets_are_never_shown(void **state)
+static void secrets_are_never_shown(void **)
 {
     struct buf out = {0};
-    (void)state;
     for (size_t i = 0; i < ROWS; i++)
         if (rows[i].kind == KIND_SECRET)
             set(rows[i].name, "s3cret-value");
@@ -220,10 +212,9 @@ static void secrets_are_never_shown(void **state)
     buf_free(&out);
 }
 
-static void the_description_names_everything(void **state)
+static void the_description_names_everything(void **)
 {
     struct buf out = {0};
-    (void)state;
     set("QUEEN_STMT_TIMEOUT_MS", "12345");
     set("QUEEN_ACK_FUSION", "off");
     load();

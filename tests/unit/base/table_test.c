@@ -43,9 +43,8 @@ static uint64_t coarse(int key)
 }
 
 /* All in one chain. */
-static uint64_t constant(int key)
+static uint64_t constant(int)
 {
-    (void)key;
     return 42;
 }
 
@@ -80,9 +79,8 @@ static void work_through(uint64_t (*hash)(int), int count)
     table_free(&t);
 }
 
-static void inserting_finding_removing(void **state)
+static void inserting_finding_removing(void **)
 {
-    (void)state;
     work_through(mixed, COUNT);
     work_through(coarse, COUNT);
     work_through(constant, 1000);
@@ -93,9 +91,8 @@ static uint64_t hash_of(const char *a, const char *b)
     return table_hash(slice_of(a), slice_of(b));
 }
 
-static void the_hash_keeps_its_parts_apart(void **state)
+static void the_hash_keeps_its_parts_apart(void **)
 {
-    (void)state;
     assert_true(hash_of("a", "bc") != hash_of("ab", "c"));
     assert_true(hash_of("abc", "") != hash_of("", "abc"));
     assert_true(hash_of("a", "b") != hash_of("b", "a"));
@@ -105,9 +102,8 @@ static void the_hash_keeps_its_parts_apart(void **state)
 }
 
 /* Hashes lie in shared memory and FIFOs: another value is another layout version. */
-static void the_hash_is_the_same_in_every_build(void **state)
+static void the_hash_is_the_same_in_every_build(void **)
 {
-    (void)state;
     assert_true(hash_of("", "") == UINT64_C(0x412f1275e10017f3));
     assert_true(hash_of("queue", "partition") == UINT64_C(0xac7ed03c3d7cd29d));
 }

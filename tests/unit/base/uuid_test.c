@@ -13,13 +13,12 @@
 
 #define TEXT "0195f3c2-7b1a-7e50-9f4e-00deadbeef01"
 
-static void text_form(void **state)
+static void text_form(void **)
 {
     static const uint8_t bytes[16] = {0x01, 0x95, 0xf3, 0xc2, 0x7b, 0x1a, 0x7e, 0x50,
                                       0x9f, 0x4e, 0x00, 0xde, 0xad, 0xbe, 0xef, 0x01};
     struct uuid u;
     char text[UUID_TEXT_SIZE];
-    (void)state;
     assert_true(uuid_read(SLICE_LITERAL(TEXT), &u));
     assert_memory_equal(u.bytes, bytes, 16);
     uuid_format(&u, text);
@@ -31,9 +30,8 @@ static void text_form(void **state)
     assert_true(uuid_read(SLICE_LITERAL("00000000-0000-0000-0000-000000000000"), &u));
 }
 
-static void every_byte_value_survives(void **state)
+static void every_byte_value_survives(void **)
 {
-    (void)state;
     for (unsigned v = 0; v < 256; v++) {
         struct uuid u, back;
         char text[UUID_TEXT_SIZE];
@@ -46,7 +44,7 @@ static void every_byte_value_survives(void **state)
     }
 }
 
-static void other_forms_are_refused(void **state)
+static void other_forms_are_refused(void **)
 {
     static const char *const bad[] = {"",
                                       "0195f3c27b1a7e509f4e00deadbeef01",
@@ -59,7 +57,6 @@ static void other_forms_are_refused(void **state)
                                       "0195f3c2_7b1a_7e50_9f4e_00deadbeef01",
                                       "0195f3c2-7b1a-7e50-9f4e00-deadbeef01"};
     struct uuid u;
-    (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
         assert_false(uuid_read(slice_of(bad[i]), &u));
     assert_false(uuid_read((struct slice){NULL, 0}, &u));
@@ -124,16 +121,14 @@ static void check_minted(struct uuid (*mint)(void))
     free(u);
 }
 
-static void minted_ids(void **state)
+static void minted_ids(void **)
 {
-    (void)state;
     check_minted(uuid_v7);
     check_minted(uuid_v7_ordered);
 }
 
-static void minted_ids_ascend(void **state)
+static void minted_ids_ascend(void **)
 {
-    (void)state;
     struct uuid last = uuid_v7_ordered();
     for (size_t i = 0; i < 100000; i++) {
         struct uuid next = uuid_v7_ordered();

@@ -39,9 +39,8 @@ static size_t files_of(const char *pattern)
     return n;
 }
 
-static void usage(void **state)
+static void usage(void **)
 {
-    (void)state;
     assert_int_equal(ctl("help", NULL), 0);
     assert_true(file_has(output, "Exit codes"));
     assert_int_equal(ctl(NULL, NULL), 2);
@@ -50,9 +49,8 @@ static void usage(void **state)
     assert_int_equal(ctl("registry", "--json"), 2);
 }
 
-static void config(void **state)
+static void config(void **)
 {
-    (void)state;
     char url[200];
     (void)snprintf(url, sizeof url, "%s password=opensesame", pg.conninfo);
     assert_int_equal(setenv("QUEEN_DATABASE_URL", url, 1), 0);
@@ -71,9 +69,8 @@ static void config(void **state)
     assert_int_equal(unsetenv("QUEEN_IO_THREADS"), 0);
 }
 
-static void migrate_concurrently(void **state)
+static void migrate_concurrently(void **)
 {
-    (void)state;
     pid_t pids[6];
     char file[6][80];
     schema_drop();
@@ -98,9 +95,8 @@ static void migrate_concurrently(void **state)
 }
 
 /* The SQL survived its way through a C string literal. */
-static void embedded_as_written(void **state)
+static void embedded_as_written(void **)
 {
-    (void)state;
     glob_t g;
     assert_int_equal(glob("sql/*/*.sql", 0, NULL, &g), 0);
     for (size_t i = 0; i < g.gl_pathc; i++) {
@@ -122,18 +118,16 @@ static void embedded_as_written(void **state)
     globfree(&g);
 }
 
-static void function_changed(void **state)
+static void function_changed(void **)
 {
-    (void)state;
     ASK("update queen.schema_functions set checksum = 'old' where name ="
         " (select min(name) from queen.schema_functions)");
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_true(file_has(output, " 0 migrations and 1 function files applied"));
 }
 
-static void functions_are_newer(void **state)
+static void functions_are_newer(void **)
 {
-    (void)state;
     ASK("update queen.schema_functions set checksum = 'future', revision = 1000000 where name ="
         " (select min(name) from queen.schema_functions)");
     assert_int_equal(ctl("migrate", NULL), 0);
@@ -153,9 +147,8 @@ static void file_is_outdated(const char *function)
 
 #define FUNCTIONS(name) COUNT("pg_proc where proname = '" name "'")
 
-static void old_functions_are_dropped(void **state)
+static void old_functions_are_dropped(void **)
 {
-    (void)state;
     ASK("drop function queen.uuid_v7_v1, queen.tenant_default_v1");
     ASK("create function queen.uuid_v7_v1(other_parameter point) returns int return 1");
     ASK("create function queen.tenant_default_v1(out other_result point) return point(1, 1)");
@@ -172,9 +165,8 @@ static void old_functions_are_dropped(void **state)
     assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
 }
 
-static void users_function_with_a_new_name_is_kept(void **state)
+static void users_function_with_a_new_name_is_kept(void **)
 {
-    (void)state;
     ASK("drop function queen.push_as");
     ASK("delete from queen.schema_functions where name = 'push_as.sql'");
     ASK("create function queen.push_as(users point) returns int return 1");
@@ -183,9 +175,8 @@ static void users_function_with_a_new_name_is_kept(void **state)
     ASK("drop function queen.push_as(point)");
 }
 
-static void users_objects_are_kept(void **state)
+static void users_objects_are_kept(void **)
 {
-    (void)state;
     ASK("create function queen.push(queue text) returns int return 1");
     ASK("create view uses_current as select queen.tenant_default_v1()");
     ASK("create function queen.gone_v1() returns int return 1");
@@ -208,9 +199,8 @@ static void users_objects_are_kept(void **state)
     assert_int_equal(COUNT("uses_current"), 1);
 }
 
-static void server_is_unfit(void **state)
+static void server_is_unfit(void **)
 {
-    (void)state;
     assert_true(file_has(output, "warning: durability: fsync is off"));
     assert_false(file_has(output, "max_connections"));
     postgres_disconnect(); /* the session would take room */
@@ -228,9 +218,8 @@ static void server_is_unfit(void **state)
     assert_int_equal(setenv("QUEEN_DATABASE_URL", pg.conninfo, 1), 0);
 }
 
-static void migration_changed(void **state)
+static void migration_changed(void **)
 {
-    (void)state;
     ASK("update queen.schema_migrations set checksum = 'x' || checksum where number = 1");
     assert_int_equal(ctl("migrate", NULL), 1);
     assert_true(file_has(output, "was changed after it had been applied"));
@@ -238,9 +227,8 @@ static void migration_changed(void **state)
     assert_int_equal(ctl("migrate", NULL), 0);
 }
 
-static void database_is_newer(void **state)
+static void database_is_newer(void **)
 {
-    (void)state;
     ASK("insert into queen.schema_migrations values (900000, 'future', 'x')");
     assert_int_equal(ctl("migrate", NULL), 1);
     assert_true(file_has(output, "newer release"));
@@ -249,9 +237,8 @@ static void database_is_newer(void **state)
 }
 
 /* A migration that fails leaves nothing behind and says why; the next run goes on. */
-static void migration_fails(void **state)
+static void migration_fails(void **)
 {
-    (void)state;
     schema_drop();
     ASK("create schema queen");
     ASK("create table queen.schema_migrations (number int, name text, checksum text)");
@@ -270,9 +257,8 @@ static void migration_fails(void **state)
 }
 
 /* One that was killed while it waited for the lock is in nobody's way. */
-static void migrate_killed(void **state)
+static void migrate_killed(void **)
 {
-    (void)state;
     schema_drop();
     PGconn *holder = PQconnectdb(pg.conninfo);
     PQclear(PQexec(holder, "select pg_advisory_lock(x'717565656e63746c'::bigint)"));
@@ -286,9 +272,8 @@ static void migrate_killed(void **state)
     assert_int_equal(ctl("migrate", NULL), 0);
 }
 
-static void status(void **state)
+static void status(void **)
 {
-    (void)state;
     struct settings settings;
     struct shm *shm;
     struct slot slot;
@@ -321,9 +306,8 @@ static void status(void **state)
     assert_int_equal(ctl("shm-remove", NULL), 0);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     if (mkdtemp(run_dir) == NULL)
         return -1;
     (void)snprintf(output, sizeof output, "%s/output", run_dir);
@@ -334,9 +318,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     char command[128];
     (void)ctl("shm-remove", "--force");
     postgres_destroy(&pg);

@@ -89,9 +89,8 @@ static void model_end(struct model *m, size_t completed, size_t dead)
     suspects_free(&m->source.pace.suspects);
 }
 
-static void an_outage_of_ten_minutes_kills_no_job(void **state)
+static void an_outage_of_ten_minutes_kills_no_job(void **)
 {
-    (void)state;
     struct model models[] = {
         {.count = 1, .source.delay_max_s = HOUR_S},
         {.count = 2, .source.delay_max_s = 1},
@@ -108,9 +107,8 @@ static void an_outage_of_ten_minutes_kills_no_job(void **state)
     }
 }
 
-static void a_short_recovery_between_two_outages_kills_no_job(void **state)
+static void a_short_recovery_between_two_outages_kills_no_job(void **)
 {
-    (void)state;
     struct model m = {.count = 20, .fault = FAULT_CRASH, .source.delay_max_s = HOUR_S};
     model_run(&m, 5 * MINUTE_S, false);
     for (int i = 0; i < 10000 && m.completed < 5; i++)
@@ -120,17 +118,15 @@ static void a_short_recovery_between_two_outages_kills_no_job(void **state)
     model_end(&m, m.count, 0);
 }
 
-static void good_jobs_pass_fifty_bad_ones_within_a_minute(void **state)
+static void good_jobs_pass_fifty_bad_ones_within_a_minute(void **)
 {
-    (void)state;
     struct model m = {.count = 70, .bad = 50, .fault = FAULT_CRASH, .source.delay_max_s = HOUR_S};
     model_run(&m, MINUTE_S, true);
     model_end(&m, 20, 50);
 }
 
-static void a_lone_job_uses_retries_after_the_longest_delay(void **state)
+static void a_lone_job_uses_retries_after_the_longest_delay(void **)
 {
-    (void)state;
     struct model m = {.count = 1, .bad = 1, .source.delay_max_s = HOUR_S};
     model_run(&m, HOUR_S, true);
     assert_int_equal(m.retries, 0);
@@ -138,9 +134,8 @@ static void a_lone_job_uses_retries_after_the_longest_delay(void **state)
     model_end(&m, 0, 1);
 }
 
-static void several_bad_jobs_use_one_retry_in_each_period(void **state)
+static void several_bad_jobs_use_one_retry_in_each_period(void **)
 {
-    (void)state;
     struct model m = {.count = 2, .bad = 2, .source.delay_max_s = 1};
     model_run(&m, HOUR_S + 10 * MINUTE_S, true);
     assert_int_equal(m.retries, 4);
@@ -148,27 +143,24 @@ static void several_bad_jobs_use_one_retry_in_each_period(void **state)
     model_end(&m, 0, 2);
 }
 
-static void each_job_has_three_free_timeouts(void **state)
+static void each_job_has_three_free_timeouts(void **)
 {
-    (void)state;
     struct model m = {.count = 11, .bad = 10, .source.delay_max_s = HOUR_S, .fault = FAULT_TIMEOUT};
     model_run(&m, 10 * MINUTE_S, true);
     assert_int_equal(m.runs, 1 + 10 * (3 + 1 + RETRY_LIMIT));
     model_end(&m, 1, 10);
 }
 
-static void a_job_gets_ahead_of_one_that_takes_the_handler_down(void **state)
+static void a_job_gets_ahead_of_one_that_takes_the_handler_down(void **)
 {
-    (void)state;
     struct model m = {
         .count = 2, .bad = 1, .restart_ms = 2000, .retry_s = 60, .source.delay_max_s = HOUR_S};
     model_run(&m, 5 * MINUTE_S, true);
     model_end(&m, 1, 1);
 }
 
-static void a_full_list_of_suspects_takes_new_ones(void **state)
+static void a_full_list_of_suspects_takes_new_ones(void **)
 {
-    (void)state;
     struct suspects suspects = {0};
     for (uint64_t id = 1; id < SUSPECTS_MAX + 10; id++) {
         const struct suspect *added = suspects_get(&suspects, id, 0);

@@ -40,18 +40,16 @@ struct world {
 
 static struct world world;
 
-static int world_open(void **state)
+static int world_open(void **)
 {
-    (void)state;
     world = (struct world){.policy = {.slot_count = 10, .source_count = 2}};
     TAILQ_INIT(&world.policy.held);
     world.sources[0].delay_max_s = world.sources[1].delay_max_s = HOUR_S;
     return 0;
 }
 
-static int world_close(void **state)
+static int world_close(void **)
 {
-    (void)state;
     suspects_free(&world.sources[0].pace.suspects);
     suspects_free(&world.sources[1].pace.suspects);
     return 0;
@@ -158,16 +156,14 @@ static void share_crashes(const char *jobs, int count)
     }
 }
 
-static void one_shared_crash_makes_no_suspect(void **state)
+static void one_shared_crash_makes_no_suspect(void **)
 {
-    (void)state;
     share_crashes("ab", 1);
     PLAY(ON(0, START, 'a', GO), ON(0, START, 'b', GO));
 }
 
-static void only_suspects_wait_for_a_trial(void **state)
+static void only_suspects_wait_for_a_trial(void **)
 {
-    (void)state;
     share_crashes("abC", 2);
     PLAY(ON(0, START, 'o', GO), ON(0, START, 'a', GO), /* beside an ordinary job */
          ON(0, FETCH, 'a', GO), ON(0, FETCH, 'A', GO), ON(0, START, 'p', GO),
@@ -176,26 +172,23 @@ static void only_suspects_wait_for_a_trial(void **state)
          ON(21, START, 'C', BACK), ON(22, ANSWER, 'b', DONE), ON(22, START, 'C', GO));
 }
 
-static void the_fifth_shared_crash_in_a_trial_uses_a_retry(void **state)
+static void the_fifth_shared_crash_in_a_trial_uses_a_retry(void **)
 {
-    (void)state;
     share_crashes("x", 4);
     PLAY(ON(0, START, 'o', GO), ON(5, START, 'x', GO), ON(6, SHARED_CRASH, 'o', FREE),
          ON(6, SHARED_CRASH, 'x', CHARGED));
 }
 
-static void a_quick_killer_is_not_taken_for_the_victim_of_a_restart(void **state)
+static void a_quick_killer_is_not_taken_for_the_victim_of_a_restart(void **)
 {
-    (void)state;
     share_crashes("x", 4);
     share_crashes("o", 1);
     PLAY(ON(0, START, 'o', GO), ON(5, START, 'x', GO), ON(5, SHARED_CRASH, 'o', FREE),
          ON(5, SHARED_CRASH, 'x', CHARGED));
 }
 
-static void a_crash_beside_another_suspect_is_free_in_either_order(void **state)
+static void a_crash_beside_another_suspect_is_free_in_either_order(void **)
 {
-    (void)state;
     share_crashes("xY", 4);
     PLAY(ON(0, START, 'Y', GO), ON(25, START, 'x', GO), ON(26, SHARED_CRASH, 'x', FREE),
          ON(26, SHARED_CRASH, 'Y', FREE), ON(100, START, 'Y', GO), ON(145, START, 'x', GO),
@@ -203,9 +196,8 @@ static void a_crash_beside_another_suspect_is_free_in_either_order(void **state)
          ON(200, START, 'x', GO), ON(201, SHARED_CRASH, 'x', CHARGED));
 }
 
-static void a_crash_after_the_trial_doubles_it(void **state)
+static void a_crash_after_the_trial_doubles_it(void **)
 {
-    (void)state;
     share_crashes("xb", 4);
     PLAY(ON(0, START, 'x', GO), ON(50, SHARED_CRASH, 'x', FREE), ON(100, START, 'x', GO),
          ON(139, START, 'b', BACK), ON(140, START, 'b', GO), ON(141, ANSWER, 'b', DONE),
@@ -213,50 +205,44 @@ static void a_crash_after_the_trial_doubles_it(void **state)
          ON(250, SHARED_CRASH, 'x', CHARGED));
 }
 
-static void a_free_crash_leaves_the_trial_as_it_is(void **state)
+static void a_free_crash_leaves_the_trial_as_it_is(void **)
 {
-    (void)state;
     share_crashes("xb", 2);
     PLAY(ON(0, START, 'x', GO), ON(50, SHARED_CRASH, 'x', FREE), ON(100, START, 'x', GO),
          ON(120, START, 'b', GO));
 }
 
-static void a_job_is_not_blamed_while_the_handler_restarts(void **state)
+static void a_job_is_not_blamed_while_the_handler_restarts(void **)
 {
-    (void)state;
     PLAY(ON(9.5, START, 'b', GO), ON(11.5, START, 'x', GO), ON(12, SHARED_CRASH, 'x', FREE),
          ON(12, SHARED_CRASH, 'b', FREE), ON(19, START, 'o', GO), ON(20, ANSWER, 'o', DONE),
          ON(20.5, START, 'x', GO), ON(21, CRASH, 'x', CHARGED), ON(22, START, 'b', GO),
          ON(22, CRASH, 'b', FREE), ON(31, START, 'b', GO), ON(31, CRASH, 'b', CHARGED));
 }
 
-static void a_suspect_that_returns_during_a_restart_is_not_convicted(void **state)
+static void a_suspect_that_returns_during_a_restart_is_not_convicted(void **)
 {
-    (void)state;
     share_crashes("g", 3);
     PLAY(ON(0, START, 'g', GO), ON(15, SHARED_CRASH, 'g', FREE), ON(17, START, 'g', GO),
          ON(17, SHARED_CRASH, 'g', FREE));
 }
 
-static void an_answer_ends_the_restart_for_a_quick_killer(void **state)
+static void an_answer_ends_the_restart_for_a_quick_killer(void **)
 {
-    (void)state;
     share_crashes("x", 4);
     PLAY(ON(0, START, 'o', GO), ON(5, SHARED_CRASH, 'o', FREE), ON(6, START, 'p', GO),
          ON(7, ANSWER, 'p', DONE), ON(8, START, 'x', GO), ON(8, SHARED_CRASH, 'x', CHARGED));
 }
 
-static void one_expired_lease_makes_no_suspect_unless_the_next_is_the_last(void **state)
+static void one_expired_lease_makes_no_suspect_unless_the_next_is_the_last(void **)
 {
-    (void)state;
     world.sources[1].max_deliveries = 2;
     PLAY(ON(0, START, 'a', GO, .expiries = 1), ON(0, START, 'b', GO, .expiries = 1),
          ON(0, FETCH, 'a', GO), ON(0, START, 'C', BACK, .expiries = 1));
 }
 
-static void a_job_that_lost_its_runner_excludes_only_others_that_did(void **state)
+static void a_job_that_lost_its_runner_excludes_only_others_that_did(void **)
 {
-    (void)state;
     PLAY(ON(0, START, 'o', GO), ON(0, START, 'x', GO, .expiries = 2),
          ON(0, FETCH, 'A', WAIT, .for_s = 5), ON(5, FETCH, 'A', GO), ON(5, FETCH, 'a', GO),
          ON(5, START, 'p', GO), ON(40, START, 'B', BACK, .expiries = 1, .for_s = 20),
@@ -264,18 +250,16 @@ static void a_job_that_lost_its_runner_excludes_only_others_that_did(void **stat
          ON(HOUR_S, START, 'c', GO, .expiries = 2));
 }
 
-static void it_starts_when_no_other_job_is_on_its_way(void **state)
+static void it_starts_when_no_other_job_is_on_its_way(void **)
 {
-    (void)state;
     PLAY(ON(0, START, 'x', WAIT, .expiries = 2, .fetching = true), ON(0, FETCH, 'A', WAIT),
          ON(1, START, 'b', BACK, .expiries = 2, .for_s = 1, .unacked = true),
          ON(1, RESUME, 'x', WAIT), ON(2, RESUME, 'b', BACK), ON(2, RESUME, 'x', GO),
          ON(2, FETCH, 'a', WAIT, .for_s = 5), ON(3, ANSWER, 'x', DONE), ON(3, FETCH, 'a', GO));
 }
 
-static void a_series_of_pauses_lets_other_jobs_through(void **state)
+static void a_series_of_pauses_lets_other_jobs_through(void **)
 {
-    (void)state;
     PLAY(ON(0, START, 'a', GO, .expiries = 2), ON(3, ANSWER, 'a', DONE),
          ON(3, START, 'b', GO, .expiries = 2), ON(6, ANSWER, 'b', DONE),
          ON(6, START, 'c', BACK, .expiries = 2, .for_s = 5), ON(6, FETCH, 'A', GO),
@@ -283,9 +267,8 @@ static void a_series_of_pauses_lets_other_jobs_through(void **state)
          ON(12, START, 'd', GO, .expiries = 2));
 }
 
-static void a_slowed_queue_keeps_to_its_share_of_the_slots(void **state)
+static void a_slowed_queue_keeps_to_its_share_of_the_slots(void **)
 {
-    (void)state;
     world.policy.slot_count = 4;
     PLAY(ON(0, START, 'a', GO), ON(0, CRASH, 'a', FREE), ON(1, START, 'b', GO),
          ON(1, FETCH, 'a', WAIT), ON(1, FETCH, 'A', GO), ON(2, FETCH, 'a', GO),
@@ -293,24 +276,21 @@ static void a_slowed_queue_keeps_to_its_share_of_the_slots(void **state)
          ON(5, FETCH, 'a', GO));
 }
 
-static void a_slowed_queue_yields_the_only_slot(void **state)
+static void a_slowed_queue_yields_the_only_slot(void **)
 {
-    (void)state;
     world.policy.slot_count = 1;
     PLAY(ON(0, START, 'a', GO), ON(30, TIMEOUT, 'a', FREE), ON(30, FETCH, 'a', WAIT, .for_s = 30),
          ON(30, FETCH, 'A', GO), ON(60, FETCH, 'a', GO));
 }
 
-static void a_429_pauses_only_its_queue(void **state)
+static void a_429_pauses_only_its_queue(void **)
 {
-    (void)state;
     PLAY(ON(0, START, 'a', GO), ON(0, THROTTLE, 'a', DONE), ON(0, FETCH, 'a', WAIT, .for_s = 10),
          ON(0, FETCH, 'A', GO), ON(10, FETCH, 'a', GO));
 }
 
-static void the_504s_of_other_runners_count(void **state)
+static void the_504s_of_other_runners_count(void **)
 {
-    (void)state;
     PLAY(ON(0, START, 'a', GO, .streak.timeouts = 2), ON(1, TIMEOUT, 'a', FREE),
          ON(2, START, 'a', GO), ON(3, TIMEOUT, 'a', CHARGED),
          ON(4, START, 'b', GO, .streak.charged_timeout = true), ON(5, TIMEOUT, 'b', CHARGED));
@@ -324,17 +304,15 @@ static void fail_alone(char job, uint64_t failing_s, enum verdict fourth)
              ON(i, CRASH, job, i < 3 ? FREE : fourth));
 }
 
-static void the_time_of_failing_outlasts_a_runner(void **state)
+static void the_time_of_failing_outlasts_a_runner(void **)
 {
-    (void)state;
     fail_alone('a', HOUR_S, CHARGED);
     fail_alone('B', HOUR_S / 2, FREE);
     assert_int_equal(world.tasks['B'].streak.failing_s, HOUR_S / 2 + 3);
 }
 
-static void until_empty_waits_for_returned_jobs_unless_the_handler_is_down(void **state)
+static void until_empty_waits_for_returned_jobs_unless_the_handler_is_down(void **)
 {
-    (void)state;
     PLAY(ON(0, EMPTY, 'a', GO), ON(0, START, 'a', GO), ON(0, CRASH, 'a', FREE),
          ON(0, EMPTY, 'a', WAIT, .for_s = 3), ON(3, EMPTY, 'a', GO));
     fail_alone('B', 0, FREE);

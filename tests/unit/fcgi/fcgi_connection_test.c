@@ -14,9 +14,8 @@ static void assert_head(const struct answer *a, const char *expected)
     assert_string_equal(rest + end, "\r\nCache-Control: no-store\r\n");
 }
 
-static void a_kept_connection_is_used_again(void **state)
+static void a_kept_connection_is_used_again(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd = fixture_connect(f.socket);
@@ -44,9 +43,8 @@ static void a_kept_connection_is_used_again(void **state)
     fixture_stop(&f);
 }
 
-static void a_connection_not_kept_is_closed(void **state)
+static void a_connection_not_kept_is_closed(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     for (int i = 0; i < 20; i++) {
@@ -59,9 +57,8 @@ static void a_connection_not_kept_is_closed(void **state)
     fixture_stop(&f);
 }
 
-static void death_at_any_byte_is_survived(void **state)
+static void death_at_any_byte_is_survived(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     struct buf out = wire_request(true, "POST", "/hold", "abcdefghijklmnop", 16);
@@ -89,9 +86,8 @@ static void death_at_any_byte_is_survived(void **state)
     fixture_stop(&f);
 }
 
-static void connections_over_the_limit_wait(void **state)
+static void connections_over_the_limit_wait(void **)
 {
-    (void)state;
     const struct echo_options options = {.max_connections = 10000};
     struct fixture f;
     enum { FILES = 96, LIMIT = FILES - 64 }; /* 64 stay in reserve */
@@ -118,9 +114,8 @@ static void connections_over_the_limit_wait(void **state)
     fixture_stop(&f);
 }
 
-static void a_silent_peer_does_not_hold_the_acceptor(void **state)
+static void a_silent_peer_does_not_hold_the_acceptor(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd = fixture_connect(f.socket);
@@ -132,9 +127,8 @@ static void a_silent_peer_does_not_hold_the_acceptor(void **state)
     fixture_stop(&f);
 }
 
-static void a_client_that_leaves_is_reported_once(void **state)
+static void a_client_that_leaves_is_reported_once(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd[50];
@@ -165,9 +159,8 @@ static void a_client_that_leaves_is_reported_once(void **state)
     fixture_stop(&f);
 }
 
-static void a_client_that_left_before_parking_is_reported(void **state)
+static void a_client_that_left_before_parking_is_reported(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int kept = fixture_connect(f.socket), fresh = fixture_connect(f.socket);
@@ -196,9 +189,8 @@ static void a_client_that_left_before_parking_is_reported(void **state)
     fixture_stop(&f);
 }
 
-static void slow_readers_do_not_use_up_the_threads(void **state)
+static void slow_readers_do_not_use_up_the_threads(void **)
 {
-    (void)state;
     enum { SLOW = 8, BIG = 20 << 20 }; /* four times as many as I/O threads */
     struct fixture f;
     fixture_start(&f, &plain, 0);
@@ -245,9 +237,8 @@ static bool await_unread(int fd, int wanted)
     return false;
 }
 
-static void a_peer_that_reads_no_answers_is_dropped(void **state)
+static void a_peer_that_reads_no_answers_is_dropped(void **)
 {
-    (void)state;
     enum { BIG = 60000 };
     struct fixture f;
     fixture_start(&f, &plain, 0);
@@ -277,9 +268,8 @@ static void assert_dismissed(int fd)
     (void)close(fd);
 }
 
-static void stop_serves_a_request_that_crosses_the_dismissal(void **state)
+static void stop_serves_a_request_that_crosses_the_dismissal(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd = fixture_connect(f.socket);
@@ -294,9 +284,8 @@ static void stop_serves_a_request_that_crosses_the_dismissal(void **state)
     fixture_remove(&f);
 }
 
-static void stop_answers_what_is_open_and_closes_the_rest(void **state)
+static void stop_answers_what_is_open_and_closes_the_rest(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int idle = fixture_connect(f.socket);
@@ -331,9 +320,8 @@ static void stop_answers_what_is_open_and_closes_the_rest(void **state)
     fixture_remove(&f);
 }
 
-static void stop_refuses_who_waits_for_memory(void **state)
+static void stop_refuses_who_waits_for_memory(void **)
 {
-    (void)state;
     const struct echo_options options = {.max_memory = 1000000};
     struct fixture f;
     fixture_start(&f, &options, 0);
@@ -354,9 +342,8 @@ static void stop_refuses_who_waits_for_memory(void **state)
     fixture_remove(&f);
 }
 
-static void requests_already_written_are_served_at_stop(void **state)
+static void requests_already_written_are_served_at_stop(void **)
 {
-    (void)state;
     enum { N = 50 };
     struct fixture f;
     int fd[N];
@@ -380,9 +367,8 @@ static void requests_already_written_are_served_at_stop(void **state)
     fixture_remove(&f);
 }
 
-static void a_server_without_connections_stops(void **state)
+static void a_server_without_connections_stops(void **)
 {
-    (void)state;
     for (int i = 0; i < 20; i++) {
         struct fixture f;
         fixture_start(&f, &plain, 0);

@@ -156,11 +156,8 @@ static inline void echo_handle(struct request *r, void *owner)
     }
 }
 
-static inline void echo_answered(struct request *r, int status, struct slice body, void *owner)
+static inline void echo_answered(struct request *, int, struct slice, void *owner)
 {
-    (void)r;
-    (void)body;
-    (void)status;
     ((struct echo *)owner)->answers++;
 }
 
@@ -169,9 +166,8 @@ static inline void echo_drained(void *owner)
     loop_stop(((struct echo *)owner)->loop);
 }
 
-static inline void echo_signal(struct loop_io *io, uint32_t events)
+static inline void echo_signal(struct loop_io *io, uint32_t)
 {
-    (void)events;
     struct echo *e = (struct echo *)((char *)io - offsetof(struct echo, signals));
     struct signalfd_siginfo info;
     if (read(io->fd, &info, sizeof info) != (ssize_t)sizeof info)

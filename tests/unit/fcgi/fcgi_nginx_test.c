@@ -131,9 +131,8 @@ static void assert_http(int fd, int status, const char *body)
     answer_free(&a);
 }
 
-static void bodies_come_back_byte_for_byte(void **state)
+static void bodies_come_back_byte_for_byte(void **)
 {
-    (void)state;
     static const size_t sizes[] = {0,     1,     100,    8150,   8192,    16384,   32768,   65535,
                                    65536, 65537, 100000, 131072, 1000000, 1048577, 10485760};
     static const char *const servers[] = {"http", "direct", "close"};
@@ -156,9 +155,8 @@ static void bodies_come_back_byte_for_byte(void **state)
     stop(&f);
 }
 
-static void a_chunked_body_has_a_length_for_us(void **state)
+static void a_chunked_body_has_a_length_for_us(void **)
 {
-    (void)state;
     struct fixture f;
     start(&f, &plain);
     int fd = http_connect(&f, "http");
@@ -171,9 +169,8 @@ static void a_chunked_body_has_a_length_for_us(void **state)
     stop(&f);
 }
 
-static void connections_are_kept(void **state)
+static void connections_are_kept(void **)
 {
-    (void)state;
     enum { CLIENTS = 64, ROUNDS = 50 };
     struct fixture f;
     int fd[CLIENTS];
@@ -198,9 +195,8 @@ static void connections_are_kept(void **state)
     stop(&f);
 }
 
-static void a_thousand_parked_requests_are_answered(void **state)
+static void a_thousand_parked_requests_are_answered(void **)
 {
-    (void)state;
     enum { PARKED = 1000 };
     struct fixture f;
     static int fd[PARKED];
@@ -224,9 +220,8 @@ static void a_thousand_parked_requests_are_answered(void **state)
     stop(&f);
 }
 
-static void clients_that_leave_are_reported_once(void **state)
+static void clients_that_leave_are_reported_once(void **)
 {
-    (void)state;
     enum { PARKED = 60, LEAVE = 40 };
     struct fixture f;
     int fd[PARKED];
@@ -251,9 +246,8 @@ static void clients_that_leave_are_reported_once(void **state)
     stop(&f);
 }
 
-static void answers_without_a_body(void **state)
+static void answers_without_a_body(void **)
 {
-    (void)state;
     static const char *const servers[] = {"http", "direct", "close"};
     struct fixture f;
     start(&f, &plain);
@@ -283,9 +277,8 @@ static void answers_without_a_body(void **state)
     stop(&f);
 }
 
-static void a_body_over_the_limit_is_413_through_nginx(void **state)
+static void a_body_over_the_limit_is_413_through_nginx(void **)
 {
-    (void)state;
     static const char *const servers[] = {"http", "direct", "close"};
     const struct echo_options options = {.max_body = 1000000};
     struct fixture f;
@@ -305,9 +298,8 @@ static void a_body_over_the_limit_is_413_through_nginx(void **state)
     stop(&f);
 }
 
-static void slow_readers_stall_nobody(void **state)
+static void slow_readers_stall_nobody(void **)
 {
-    (void)state;
     enum { SLOW = 6, BIG = 20971520 };
     struct fixture f;
     int fd[SLOW];
@@ -338,9 +330,8 @@ static void slow_readers_stall_nobody(void **state)
     stop(&f);
 }
 
-static void a_stop_under_load_loses_no_request(void **state)
+static void a_stop_under_load_loses_no_request(void **)
 {
-    (void)state;
     enum { CLIENTS = 32 };
     struct fixture f;
     int fd[CLIENTS];

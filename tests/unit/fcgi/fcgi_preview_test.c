@@ -2,9 +2,8 @@
 #include "fcgi/preview.h"
 #include "fcgi_fixture.h"
 
-static void every_prefix_is_told(void **state)
+static void every_prefix_is_told(void **)
 {
-    (void)state;
     struct buf b = {0};
     wire_head(&b, true, "POST", "/echo", "1000");
     size_t head_n = b.n;
@@ -19,9 +18,8 @@ static void every_prefix_is_told(void **state)
     buf_free(&b);
 }
 
-static void records_of_others_end_nothing(void **state)
+static void records_of_others_end_nothing(void **)
 {
-    (void)state;
     struct buf b = {0};
     wire_record(&b, FCGI_STDIN, 1, NULL, 0, 0);
     wire_begin(&b, true);
@@ -37,9 +35,8 @@ static void records_of_others_end_nothing(void **state)
     buf_free(&b);
 }
 
-static void rubbish_is_partial(void **state)
+static void rubbish_is_partial(void **)
 {
-    (void)state;
     char *p = fixture_bytes(4096);
     p[0] = 'G';
     assert_int_equal(preview_scan((unsigned char *)p, 4096), PREVIEW_PARTIAL);

@@ -2,9 +2,8 @@
  * send, limits. */
 #include "fcgi_fixture.h"
 
-static void bodies_of_all_sizes_come_back(void **state)
+static void bodies_of_all_sizes_come_back(void **)
 {
-    (void)state;
     static const size_t sizes[] = {1,     7,     8,      8176,   8184,    8192,    32767, 65535,
                                    65536, 65537, 131071, 131072, 1000000, 5000000, 0};
     struct fixture f;
@@ -24,9 +23,8 @@ static void bodies_of_all_sizes_come_back(void **state)
     fixture_stop(&f);
 }
 
-static void records_may_come_byte_by_byte(void **state)
+static void records_may_come_byte_by_byte(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd = fixture_connect(f.socket);
@@ -47,9 +45,8 @@ static void records_may_come_byte_by_byte(void **state)
     fixture_stop(&f);
 }
 
-static void a_slow_request_holds_nobody_up(void **state)
+static void a_slow_request_holds_nobody_up(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int other = fixture_connect(f.socket);
@@ -79,9 +76,8 @@ static void a_slow_request_holds_nobody_up(void **state)
     fixture_stop(&f);
 }
 
-static void rubbish_closes_the_connection(void **state)
+static void rubbish_closes_the_connection(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     for (int kept = 0; kept < 2; kept++) {
@@ -108,9 +104,8 @@ static void rubbish_closes_the_connection(void **state)
     fixture_stop(&f);
 }
 
-static void management_records_are_answered(void **state)
+static void management_records_are_answered(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     int fd = fixture_connect(f.socket);
@@ -149,9 +144,8 @@ static void ask_with_length(int fd, const char *length, const char *data, size_t
     wire_send(fd, &out);
 }
 
-static void a_bad_content_length_is_400(void **state)
+static void a_bad_content_length_is_400(void **)
 {
-    (void)state;
     static const char *const bad[] = {"-1",
                                       "+1",
                                       " 1",
@@ -199,9 +193,8 @@ static void a_bad_content_length_is_400(void **state)
     fixture_stop(&f);
 }
 
-static void a_request_without_method_or_target_is_400(void **state)
+static void a_request_without_method_or_target_is_400(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     assert_answer(wire_ask(&f, "", "/null", NULL, 0), 400,
@@ -211,9 +204,8 @@ static void a_request_without_method_or_target_is_400(void **state)
     fixture_stop(&f);
 }
 
-static void head_gets_no_body(void **state)
+static void head_gets_no_body(void **)
 {
-    (void)state;
     struct fixture f;
     fixture_start(&f, &plain, 0);
     struct answer a = wire_ask(&f, "HEAD", "/big?200000", NULL, 0);
@@ -224,9 +216,8 @@ static void head_gets_no_body(void **state)
     fixture_stop(&f);
 }
 
-static void a_body_over_the_limit_is_413(void **state)
+static void a_body_over_the_limit_is_413(void **)
 {
-    (void)state;
     const struct echo_options options = {.max_body = 1000000};
     struct fixture f;
     fixture_start(&f, &options, 0);
@@ -246,9 +237,8 @@ static void a_body_over_the_limit_is_413(void **state)
     fixture_stop(&f);
 }
 
-static void body_memory_is_bounded(void **state)
+static void body_memory_is_bounded(void **)
 {
-    (void)state;
     const struct echo_options options = {.max_memory = 1000000};
     struct fixture f;
     fixture_start(&f, &options, 0);
@@ -283,9 +273,8 @@ static void body_memory_is_bounded(void **state)
     fixture_stop(&f);
 }
 
-static void who_waits_too_long_for_memory_is_429(void **state)
+static void who_waits_too_long_for_memory_is_429(void **)
 {
-    (void)state;
     const struct echo_options options = {.max_memory = 1000000, .patience_ms = 200};
     struct fixture f;
     fixture_start(&f, &options, 0);

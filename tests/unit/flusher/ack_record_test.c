@@ -29,9 +29,8 @@ static size_t put(char *at, uint64_t ticket, const char *group)
     return r.length;
 }
 
-static void test_back_to_back(void **state)
+static void test_back_to_back(void **)
 {
-    (void)state;
     char bytes[1024];
     size_t n = put(bytes, 1, "billing");
     n += put(bytes + n, 2, "");
@@ -54,9 +53,8 @@ static void test_back_to_back(void **state)
 
 /* Every prefix of a record is short, and nothing of it is taken. Copied to a block of exactly its
  * size, so that the address sanitizer sees a read behind it. */
-static void test_cut_anywhere(void **state)
+static void test_cut_anywhere(void **)
 {
-    (void)state;
     char bytes[1024];
     size_t n = put(bytes, 1, "billing");
     for (size_t cut = 0; cut < n; cut++) {
@@ -112,9 +110,8 @@ static void damage_queue(struct ack_record *r)
     r->queue_length++;
 }
 
-static void test_damaged_fields(void **state)
+static void test_damaged_fields(void **)
 {
-    (void)state;
     damaged(damage_slot);
     damaged(damage_generation);
     damaged(damage_end);
@@ -123,9 +120,8 @@ static void test_damaged_fields(void **state)
     damaged(damage_queue);
 }
 
-static void test_impossible_lengths(void **state)
+static void test_impossible_lengths(void **)
 {
-    (void)state;
     static const uint32_t lengths[] = {0, 1, sizeof(struct ack_record) - 1, ACK_RECORD_MAX + 1,
                                        UINT32_MAX};
     for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
@@ -138,9 +134,8 @@ static void test_impossible_lengths(void **state)
     }
 }
 
-static void test_noise(void **state)
+static void test_noise(void **)
 {
-    (void)state;
     srand(3);
     for (int round = 0; round < 20000; round++) {
         size_t n = (size_t)rand() % 700;

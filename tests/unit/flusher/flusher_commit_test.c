@@ -1,9 +1,8 @@
 /* The flusher and PostgreSQL: which verdict an ack gets, whatever becomes of its commit. */
 #include "flusher_fixture.h"
 
-static void test_verdict_follows_the_commit(void **state)
+static void test_verdict_follows_the_commit(void **)
 {
-    (void)state;
     make_leases(1, 2);
     flusher_up();
     worker_send(1, 1, 1);
@@ -24,9 +23,8 @@ static void test_verdict_follows_the_commit(void **state)
 }
 
 /* While one commit waits, all that comes gathers into the next. */
-static void test_busy_flusher_accumulates(void **state)
+static void test_busy_flusher_accumulates(void **)
 {
-    (void)state;
     enum { COUNT = 400 };
     make_leases(1, COUNT);
     flusher_up();
@@ -74,9 +72,8 @@ static void worker_send_hash(uint64_t ticket, unsigned n)
 }
 
 /* Acks by hash share a statement, unless one would overtake an ack by offset of its own lease. */
-static void test_acks_of_a_lease_keep_their_order(void **state)
+static void test_acks_of_a_lease_keep_their_order(void **)
 {
-    (void)state;
     make_leases(1, 1);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -93,9 +90,8 @@ static void test_acks_of_a_lease_keep_their_order(void **state)
 }
 
 /* A row that PostgreSQL cannot even read makes it refuse the statement: its neighbours commit. */
-static void test_bad_row_fails_alone(void **state)
+static void test_bad_row_fails_alone(void **)
 {
-    (void)state;
     make_leases(1, 5);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -120,9 +116,8 @@ static void test_bad_row_fails_alone(void **state)
 }
 
 /* The connection dies under a running statement: the same rows are tried again. */
-static void test_broken_connection_is_settled(void **state)
+static void test_broken_connection_is_settled(void **)
 {
-    (void)state;
     make_leases(1, 2);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -141,9 +136,8 @@ static void test_broken_connection_is_settled(void **state)
 }
 
 /* PostgreSQL crashes with acks in flight and comes back: every ack is answered as it is. */
-static void test_postgres_crash(void **state)
+static void test_postgres_crash(void **)
 {
-    (void)state;
     make_leases(1, 50);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -175,9 +169,8 @@ static void assert_commits_again(unsigned partition)
 
 /* PostgreSQL is away for longer than anybody waits. What was never sent has not happened; what was
  * under way may have. */
-static void test_postgres_away(void **state)
+static void test_postgres_away(void **)
 {
-    (void)state;
     (void)setenv("QUEEN_ACK_VERDICT_TIMEOUT_MS", "700", 1);
     make_leases(1, 2);
     flusher_up();
@@ -197,9 +190,8 @@ static void test_postgres_away(void **state)
 }
 
 /* A statement that runs into its deadline may still commit: unknown. */
-static void test_deadline_is_unknown(void **state)
+static void test_deadline_is_unknown(void **)
 {
-    (void)state;
     (void)setenv("QUEEN_STMT_TIMEOUT_MS", "500", 1);
     make_leases(1, 2);
     flusher_up();

@@ -2,9 +2,8 @@
  * much; a flusher that is the second, is killed or stops. */
 #include "flusher_fixture.h"
 
-static void test_slow_reader_loses_nothing(void **state)
+static void test_slow_reader_loses_nothing(void **)
 {
-    (void)state;
     enum { COUNT = 20000 }; /* some five times what its FIFO holds */
     make_leases(1, 1);
     flusher_up();
@@ -40,9 +39,8 @@ static void other_worker(int up)
 }
 
 /* A worker is killed while the flusher works for it. */
-static void test_dead_worker_harms_nobody(void **state)
+static void test_dead_worker_harms_nobody(void **)
 {
-    (void)state;
     make_leases(1, 2);
     flusher_up();
     for (int round = 0; round < 3; round++) {
@@ -85,9 +83,8 @@ static void test_dead_worker_harms_nobody(void **state)
     assert_int_equal(verdicts[0], ACK_COMMITTED);
 }
 
-static void test_rubbish_in_the_fifo(void **state)
+static void test_rubbish_in_the_fifo(void **)
 {
-    (void)state;
     static const char rubbish[3000] = {1, 2, 3, 4, 5};
     make_leases(1, 2);
     flusher_up();
@@ -115,9 +112,8 @@ static void test_rubbish_in_the_fifo(void **state)
     assert_int_equal(committed(2), 100);
 }
 
-static void test_second_flusher_is_refused(void **state)
+static void test_second_flusher_is_refused(void **)
 {
-    (void)state;
     int status;
     flusher_up();
     pid_t second = flusher_spawn();
@@ -129,9 +125,8 @@ static void test_second_flusher_is_refused(void **state)
     assert_true(log_has(text));
 }
 
-static void test_killed_flusher_is_seen_and_replaced(void **state)
+static void test_killed_flusher_is_seen_and_replaced(void **)
 {
-    (void)state;
     make_leases(1, 2);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -148,9 +143,8 @@ static void test_killed_flusher_is_seen_and_replaced(void **state)
     assert_int_equal(counters().flusher_requests, 2); /* the killed one's is not lost */
 }
 
-static void test_stop_finishes_what_was_read(void **state)
+static void test_stop_finishes_what_was_read(void **)
 {
-    (void)state;
     make_leases(1, 3);
     flusher_up();
     PGconn *lock = lock_partition(1);
@@ -178,9 +172,8 @@ static void test_stop_finishes_what_was_read(void **state)
 
 /* More acks than the flusher keeps: the FIFO fills, workers see it full, and all that was taken is
  * answered in the end. */
-static void test_backpressure(void **state)
+static void test_backpressure(void **)
 {
-    (void)state;
     make_leases(1, 1);
     /* The first flush stays blocked for as long as this machine needs to fill the flusher. */
     (void)setenv("QUEEN_ACK_VERDICT_TIMEOUT_MS", "600000", 1);

@@ -219,11 +219,10 @@ static inline struct slot_counters counters(void)
     return c;
 }
 
-static inline int set_up(void **state)
+static inline int set_up(void **)
 {
     struct err err;
     char path[128];
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-flusher-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     (void)snprintf(log_path, sizeof log_path, "%s/log", run_dir);
@@ -246,11 +245,10 @@ static inline int set_up(void **state)
     return 0;
 }
 
-static inline int tear_down(void **state)
+static inline int tear_down(void **)
 {
     struct err err;
     char command[128];
-    (void)state;
     if (flusher > 0) {
         int status = flusher_end(SIGTERM);
         assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);

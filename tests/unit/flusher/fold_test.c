@@ -55,9 +55,8 @@ static struct ack_record after(uint32_t before, struct ack_record r)
     return r;
 }
 
-static void test_consecutive_acks_fold(void **state)
+static void test_consecutive_acks_fold(void **)
 {
-    (void)state;
     struct fold_batch *b = fold_batch_new();
     add(b, after(5, record(1, 5, 100, 1)), GROUP);
     add(b, after(15, record(1, 5, 110, 2)), GROUP);
@@ -70,9 +69,8 @@ static void test_consecutive_acks_fold(void **state)
     fold_batch_free(b);
 }
 
-static void test_a_repeat_or_a_gap_has_its_own_row(void **state)
+static void test_a_repeat_or_a_gap_has_its_own_row(void **)
 {
-    (void)state;
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), GROUP);
     add(b, record(1, 5, 100, 2), GROUP);
@@ -83,9 +81,8 @@ static void test_a_repeat_or_a_gap_has_its_own_row(void **state)
     fold_batch_free(b);
 }
 
-static void test_what_does_not_fold(void **state)
+static void test_what_does_not_fold(void **)
 {
-    (void)state;
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), GROUP);
     add(b, after(10, record(1, 6, 200, 2)), GROUP); /* another lease */
@@ -99,9 +96,8 @@ static void test_what_does_not_fold(void **state)
     fold_batch_free(b);
 }
 
-static void test_group_name_is_copied(void **state)
+static void test_group_name_is_copied(void **)
 {
-    (void)state;
     char name[] = "billing";
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 1), slice_of(name));
@@ -112,9 +108,8 @@ static void test_group_name_is_copied(void **state)
     fold_batch_free(b);
 }
 
-static void test_verdict_reaches_all_of_its_row(void **state)
+static void test_verdict_reaches_all_of_its_row(void **)
 {
-    (void)state;
     struct answers a = {0};
     struct fold_batch *b = fold_batch_new();
     add(b, record(1, 5, 100, 11), GROUP);
@@ -138,9 +133,8 @@ static void test_verdict_reaches_all_of_its_row(void **state)
     fold_batch_free(b);
 }
 
-static void test_nobody_is_answered_twice(void **state)
+static void test_nobody_is_answered_twice(void **)
 {
-    (void)state;
     struct answers a = {0};
     struct fold_batch *b = fold_batch_new();
     for (uint64_t i = 0; i < 5; i++)
@@ -157,9 +151,8 @@ static void test_nobody_is_answered_twice(void **state)
     fold_batch_free(b);
 }
 
-static void test_full_batch_still_folds(void **state)
+static void test_full_batch_still_folds(void **)
 {
-    (void)state;
     struct fold_batch *b = fold_batch_new();
     for (uint64_t i = 0; i < FOLD_ROWS_MAX; i++)
         add(b, record(i, 5, 100, i), GROUP);
@@ -173,9 +166,8 @@ static void test_full_batch_still_folds(void **state)
 }
 
 /* Random acks against the plain rule, row by row. */
-static void test_against_the_plain_rule(void **state)
+static void test_against_the_plain_rule(void **)
 {
-    (void)state;
     enum { ROUNDS = 50, ACKS = 2000 };
     static const struct slice groups[] = {{"a", 1}, {"ab", 2}, {"b", 1}};
     static struct ack_record acks[ACKS];

@@ -12,9 +12,8 @@ enum { START_MS = 5000, MESSAGES = 2000, BATCH = 100 };
 
 static const uint64_t intervals[] = {PACE_TIMERS_MS, PACE_OUTBOX_MS};
 
-static void the_first_message_after_a_quiet_interval_does_not_wait(void **state)
+static void the_first_message_after_a_quiet_interval_does_not_wait(void **)
 {
-    (void)state;
     struct pace pace = {.interval_ms = PACE_TIMERS_MS};
     assert_int_equal(pace_begin_ms(&pace, START_MS), START_MS);
     pace_note_round(&pace, START_MS, true, false);
@@ -25,9 +24,8 @@ static void the_first_message_after_a_quiet_interval_does_not_wait(void **state)
     assert_int_equal(pace_pause_ms(&pace, START_MS + 300, 0), 0); /* the round was slow */
 }
 
-static void an_empty_round_neither_starts_nor_ends_a_pause(void **state)
+static void an_empty_round_neither_starts_nor_ends_a_pause(void **)
 {
-    (void)state;
     struct pace pace = {.interval_ms = PACE_OUTBOX_MS};
     pace_note_round(&pace, START_MS, false, false);
     assert_int_equal(pace_begin_ms(&pace, START_MS + 1), START_MS + 1);
@@ -36,9 +34,8 @@ static void an_empty_round_neither_starts_nor_ends_a_pause(void **state)
     assert_int_equal(pace_begin_ms(&pace, START_MS + 21), START_MS + 51);
 }
 
-static void a_full_batch_is_followed_at_once(void **state)
+static void a_full_batch_is_followed_at_once(void **)
 {
-    (void)state;
     struct pace pace = {.interval_ms = PACE_TIMERS_MS};
     pace_note_round(&pace, START_MS, true, false);
     pace_note_round(&pace, START_MS + 10, true, true);
@@ -61,9 +58,8 @@ static uint64_t move_all(uint64_t interval_ms, const uint64_t *ready_ms)
     return short_rounds;
 }
 
-static void waits_and_rounds_are_bounded_at_any_rate(void **state)
+static void waits_and_rounds_are_bounded_at_any_rate(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof intervals / sizeof *intervals; i++) {
         for (uint64_t most_gap_us = 10; most_gap_us <= 1000000; most_gap_us *= 10) {
             uint64_t ready_ms[MESSAGES], elapsed_us = 0, seed = 1;

@@ -82,9 +82,8 @@ static void park(uint64_t count)
     atomic_store(&worker.counters->pop_parked, count);
 }
 
-static void hints(void **state)
+static void hints(void **)
 {
-    (void)state;
     park(1);
     assert_true(wake_comes(0)); /* the keeper has just started: it cannot know */
     write_elsewhere("first");
@@ -106,9 +105,8 @@ static bool keeper_is_quiet(void)
     return !keeper_asked_lately();
 }
 
-static void nobody_waits(void **state)
+static void nobody_waits(void **)
 {
-    (void)state;
     assert_true(until(keeper_asked_lately));
     park(0);
     assert_true(until(keeper_is_quiet));
@@ -116,17 +114,15 @@ static void nobody_waits(void **state)
     assert_true(until(keeper_asked_lately));
 }
 
-static void one_per_instance(void **state)
+static void one_per_instance(void **)
 {
-    (void)state;
     pid_t other = process_start("queen-keeper", NULL, NULL, second_output);
     assert_int_equal(process_wait(other), 1);
     assert_true(file_has(second_output, "already runs: pid"));
 }
 
-static void worker_that_came(void **state)
+static void worker_that_came(void **)
 {
-    (void)state;
     slot_release(&worker);
     struct err err;
     wakes_forget();
@@ -143,9 +139,8 @@ static bool dead_is_free(void)
     return slot_read(shm, dead_index, &info) && info.kind == SLOT_FREE;
 }
 
-static void dead_worker(void **state)
+static void dead_worker(void **)
 {
-    (void)state;
     int pipe_fds[2];
     assert_int_equal(pipe(pipe_fds), 0);
     pid_t child = fork();
@@ -172,9 +167,8 @@ static bool old_hashes_gone(void)
                             " now() - interval '20 days')");
 }
 
-static void purge(void **state)
+static void purge(void **)
 {
-    (void)state;
     ASK("select queen.log_provision_v1(array['purged'], array['p'])");
     ASK("insert into queen.log_txns (partition_id, base_offset, end_offset, created_at, hashes)"
         " select p.id, o, o, now() - (case when o < 3 then interval '30 days' else '0' end),"
@@ -196,9 +190,8 @@ static bool keeper_reconnected(void)
                             " where application_name = 'queen-keeper'");
 }
 
-static void database_restarts(void **state)
+static void database_restarts(void **)
 {
-    (void)state;
     postgres_stop(&pg, "immediate");
     wakes_forget();
     postgres_start(&pg);
@@ -214,9 +207,8 @@ static bool keeper_is_ready(void)
     return file_has(output, "keeper: ready");
 }
 
-static void stops(void **state)
+static void stops(void **)
 {
-    (void)state;
     atomic_store(&worker.counters->push_messages, 500);
     assert_int_equal(kill(keeper, SIGTERM), 0);
     assert_int_equal(process_wait(keeper), 0);
@@ -235,9 +227,8 @@ static void stops(void **state)
 }
 
 /* A killed keeper leaves nothing that stops the next. */
-static void killed(void **state)
+static void killed(void **)
 {
-    (void)state;
     wakes_forget();
     keeper = process_start("queen-keeper", NULL, NULL, output);
     assert_true(wake_comes(0));
@@ -259,9 +250,8 @@ static void output_show(void)
         (void)fprintf(stderr, "no output\n");
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     struct err err;
     char path[PATH_MAX];
     if (mkdtemp(run_dir) == NULL)
@@ -288,9 +278,8 @@ static int setup(void **state)
     return wake_fd < 0 ? -1 : 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     char command[128];
     if (keeper != 0) {
         (void)kill(keeper, SIGKILL);

@@ -17,9 +17,8 @@ static struct cipher *cipher_of(const char *key, const char *old_keys)
 }
 
 /* Test case 14 of the GCM specification: key, nonce and one block of zeros. */
-static void opens_the_stored_format(void **state)
+static void opens_the_stored_format(void **)
 {
-    (void)state;
     static const char hex[] = "01"
                               "66687aadf862bd77"
                               "000000000000000000000000"
@@ -41,9 +40,8 @@ static void opens_the_stored_format(void **state)
     cipher_free(cipher);
 }
 
-static void never_repeats_an_envelope(void **state)
+static void never_repeats_an_envelope(void **)
 {
-    (void)state;
     struct cipher *cipher = cipher_of(ZERO_KEY, "");
     struct buf all = {0}, plain = {0};
     for (int i = 0; i < 600; i++) {
@@ -60,9 +58,8 @@ static void never_repeats_an_envelope(void **state)
     cipher_free(cipher);
 }
 
-static void refuses_malformed_keys(void **state)
+static void refuses_malformed_keys(void **)
 {
-    (void)state;
     assert_null(cipher_of("abcd", ""));
     assert_null(cipher_of(ZERO_KEY "00", ""));
     assert_null(cipher_of(ZERO_KEY, ZERO_KEY ",x"));

@@ -51,7 +51,7 @@ static char *exact_copy(struct slice s)
     return p;
 }
 
-static void the_layout_is_the_documented_one(void **state)
+static void the_layout_is_the_documented_one(void **)
 {
     static const char plain[] = "\x1b\0\0\0" /* body: 27 bytes */
                                 "\0"
@@ -74,7 +74,6 @@ static void the_layout_is_the_documented_one(void **state)
                       .transaction_id = SLICE_LITERAL("txn"),
                       .payload = SLICE_LITERAL("[1,2]")};
     struct buf out = {0};
-    (void)state;
     frame_append(&out, &f); /* without flags, trace and producer are not written */
     assert_true(slice_equal(buf_slice(&out), SLICE_LITERAL(plain)));
     buf_clear(&out);
@@ -102,10 +101,9 @@ static void assert_round_trip(const struct frame *f)
     buf_free(&out);
 }
 
-static void round_trips(void **state)
+static void round_trips(void **)
 {
     static char big[1 << 20], id[FRAME_MAX_TRANSACTION_ID];
-    (void)state;
     memset(big, 'x', sizeof big);
     memset(id, 'i', sizeof id);
     for (uint8_t flags = 0; flags < 8; flags++) {
@@ -133,14 +131,13 @@ static void random_frame(struct frame *f, const char *noise)
 
 enum { MANY = 10000, NOISE = 300 };
 
-static void ten_thousand_frames_in_a_row(void **state)
+static void ten_thousand_frames_in_a_row(void **)
 {
     struct frame *frames = calloc(MANY, sizeof *frames);
     struct buf out = {0};
     struct frame back;
     char noise[NOISE];
     size_t at = 0;
-    (void)state;
     assert_non_null(frames);
     for (size_t i = 0; i < NOISE; i++)
         noise[i] = (char)random_below(256);
@@ -158,7 +155,7 @@ static void ten_thousand_frames_in_a_row(void **state)
     free(frames);
 }
 
-static void every_truncation_is_refused(void **state)
+static void every_truncation_is_refused(void **)
 {
     struct frame f = {.flags = FRAME_TRACE | FRAME_PRODUCER,
                       .transaction_id = SLICE_LITERAL("transaction"),
@@ -166,7 +163,6 @@ static void every_truncation_is_refused(void **state)
                       .payload = SLICE_LITERAL("{}")};
     struct buf out = {0};
     struct frame back;
-    (void)state;
     frame_append(&out, &f);
     for (size_t n = 0; n < out.n; n++) {
         char *copy = exact_copy((struct slice){out.p, n});
@@ -190,9 +186,8 @@ static bool reads(struct slice bytes)
 
 #define ID16 "0123456789abcdef"
 
-static void lengths_that_lie_are_refused(void **state)
+static void lengths_that_lie_are_refused(void **)
 {
-    (void)state;
     assert_true(reads(SLICE_LITERAL("\x13\0\0\0\0" ID16 "\0\0")));
     assert_false(reads(SLICE_LITERAL("\x12\0\0\0\0" ID16 "\0\0"))); /* body below 19 */
     assert_false(reads(SLICE_LITERAL("\0\0\0\0\0" ID16 "\0\0")));   /* body of nothing */
@@ -214,11 +209,10 @@ static void lengths_that_lie_are_refused(void **state)
     }
 }
 
-static void the_position_is_checked(void **state)
+static void the_position_is_checked(void **)
 {
     struct frame back;
     size_t at = 5;
-    (void)state;
     assert_false(frame_read(SLICE_LITERAL("abc"), &at, &back));
     assert_int_equal(at, 5);
     at = SIZE_MAX;
@@ -228,11 +222,10 @@ static void the_position_is_checked(void **state)
 }
 
 /* Whatever the bytes are: no read outside, slices inside, always forward. */
-static void random_bytes_never_lead_outside(void **state)
+static void random_bytes_never_lead_outside(void **)
 {
     char noise[NOISE];
     struct buf out = {0};
-    (void)state;
     for (size_t i = 0; i < NOISE; i++)
         noise[i] = (char)random_below(256);
     for (int round = 0; round < 20000; round++) {
@@ -275,9 +268,8 @@ static void append_long_producer(void)
         &out, &(struct frame){.flags = FRAME_PRODUCER, .producer_sub = {long_id, sizeof long_id}});
 }
 
-static void lengths_that_do_not_fit_die(void **state)
+static void lengths_that_do_not_fit_die(void **)
 {
-    (void)state;
     assert_true(died_in(append_long_transaction_id));
     assert_true(died_in(append_long_producer));
 }

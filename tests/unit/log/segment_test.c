@@ -30,17 +30,15 @@ static uint32_t random_below(uint32_t n)
     return (uint32_t)(random_state >> 32) % n;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     packer = segment_packer_new(1);
     unpacker = segment_unpacker_new();
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     segment_packer_free(packer);
     segment_unpacker_free(unpacker);
     segment_packer_free(NULL);
@@ -82,12 +80,11 @@ static void assert_unpacks_to(struct slice in, struct slice content)
     assert_true(slice_equal(buf_slice(&back), content));
 }
 
-static void round_trips(void **state)
+static void round_trips(void **)
 {
     static const size_t sizes[] = {0,     1,      2,          100,    1000, 4096,
                                    65536, 131071, 128 * 1024, 131073, MIB,  5 * MIB + 17};
     struct buf frames = {0};
-    (void)state;
     for (int level = 1; level <= 19; level += 6) {
         struct segment_packer *p = segment_packer_new(level);
         for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
@@ -102,10 +99,9 @@ static void round_trips(void **state)
     buf_free(&frames);
 }
 
-static void one_packer_serves_many_sizes(void **state)
+static void one_packer_serves_many_sizes(void **)
 {
     struct buf frames = {0};
-    (void)state;
     for (int i = 0; i < 500; i++) {
         buf_clear(&frames);
         put_content(&frames, random_below(random_below(20) == 0 ? 300000 : 2000));
@@ -117,10 +113,9 @@ static void one_packer_serves_many_sizes(void **state)
 }
 
 /* Small ones are stored in a frame that we write ourselves: zstd must read every size of it. */
-static void every_small_size_is_read(void **state)
+static void every_small_size_is_read(void **)
 {
     struct buf content = {0};
-    (void)state;
     put_content(&content, 1000);
     for (size_t n = 0; n <= content.n; n++) {
         struct slice some = {content.p, n};
@@ -137,10 +132,9 @@ static void every_small_size_is_read(void **state)
     buf_free(&content);
 }
 
-static void packing_appends_and_compresses(void **state)
+static void packing_appends_and_compresses(void **)
 {
     static char same[100000];
-    (void)state;
     buf_clear(&blob);
     buf_putc(&blob, '!');
     segment_pack(packer, (struct slice){same, sizeof same}, &blob);
@@ -151,14 +145,13 @@ static void packing_appends_and_compresses(void **state)
     assert_int_equal(ZSTD_getFrameContentSize(blob.p + 1, blob.n - 1), sizeof same);
 }
 
-static void frames_survive(void **state)
+static void frames_survive(void **)
 {
     enum { FRAMES = 10000 };
     struct buf frames = {0};
     struct frame f;
     size_t at = 0;
     char id[16];
-    (void)state;
     for (unsigned i = 0; i < FRAMES; i++) {
         f = (struct frame){.payload = SLICE_LITERAL("{\"a\":1.0}")};
         f.transaction_id = (struct slice){id, (size_t)sprintf(id, "id-%u", i)};
@@ -176,11 +169,10 @@ static void frames_survive(void **state)
     buf_free(&frames);
 }
 
-static void one_frame_is_read(void **state)
+static void one_frame_is_read(void **)
 {
     struct buf frames = {0};
     struct frame f = {.payload = SLICE_LITERAL("1")};
-    (void)state;
     f.transaction_id = SLICE_LITERAL("a");
     frame_append(&frames, &f);
     f.transaction_id = SLICE_LITERAL("b");
@@ -221,11 +213,10 @@ static void put_streamed(struct buf *out, struct slice content, int level, bool 
     (void)ZSTD_freeCCtx(c);
 }
 
-static void blobs_without_size_are_read(void **state)
+static void blobs_without_size_are_read(void **)
 {
     static const size_t sizes[] = {1, 100, 131072, 131073, 3 * MIB + 5};
     struct buf frames = {0};
-    (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         for (int checksum = 0; checksum < 2; checksum++) {
             buf_clear(&frames);
@@ -242,10 +233,9 @@ static void blobs_without_size_are_read(void **state)
     buf_free(&frames);
 }
 
-static void blobs_in_a_row_are_one_segment(void **state)
+static void blobs_in_a_row_are_one_segment(void **)
 {
     static const char text[] = "first|second|third|";
-    (void)state;
     for (int streamed = 0; streamed < 8; streamed++) { /* every mix of known and unknown sizes */
         static const size_t starts[] = {0, 6, 13, sizeof text - 1};
         buf_clear(&blob);
@@ -262,14 +252,13 @@ static void blobs_in_a_row_are_one_segment(void **state)
     }
 }
 
-static void what_is_no_segment_is_refused(void **state)
+static void what_is_no_segment_is_refused(void **)
 {
     /* A skippable frame holds no data, but is no segment; the magic of zstd 0.7. */
     static const char skippable[] = "\x50\x2a\x4d\x18\x04\0\0\0abcd";
     static const char *const texts[] = {"x", "\x28\xb5\x2f", "\x28\xb5\x2f\xfd",
                                         "\x27\xb5\x2f\xfd\x20\x01",
                                         "plain text that was never compressed"};
-    (void)state;
     assert_false(unpack((struct slice){NULL, 0}));
     assert_string_equal(err.text, "segment is not a zstd frame");
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
@@ -281,10 +270,9 @@ static void what_is_no_segment_is_refused(void **state)
     assert_false(unpack(buf_slice(&blob)));
 }
 
-static void every_truncation_is_refused(void **state)
+static void every_truncation_is_refused(void **)
 {
     struct buf frames = {0};
-    (void)state;
     put_content(&frames, 3000);
     for (int streamed = 0; streamed < 2; streamed++) {
         buf_clear(&blob);
@@ -299,11 +287,10 @@ static void every_truncation_is_refused(void **state)
 }
 
 /* A changed blob is refused, or (a bit without meaning) gives the same content. */
-static void corruption_is_found(void **state)
+static void corruption_is_found(void **)
 {
     struct buf frames = {0}, broken = {0};
     long refused = 0, rounds = 0;
-    (void)state;
     for (int size = 0; size < 4; size++) {
         buf_clear(&frames);
         put_content(&frames, size == 0 ? 40 : (size_t)size * 1500);
@@ -336,13 +323,12 @@ static void corruption_is_found(void **state)
     buf_free(&broken);
 }
 
-static void a_claim_is_checked_before_memory_is_reserved(void **state)
+static void a_claim_is_checked_before_memory_is_reserved(void **)
 {
     /* zstd frame header: magic, descriptor (single segment, 8 byte size), size, last raw block of
      * 0. */
     static const uint64_t claims[] = {SEGMENT_MAX_BYTES, SEGMENT_MAX_BYTES + 1, UINT64_C(1) << 40,
                                       UINT64_MAX - 2};
-    (void)state;
     for (size_t i = 0; i < sizeof claims / sizeof *claims; i++) {
         unsigned char bomb[] = {0x28, 0xb5, 0x2f, 0xfd, 0xe0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0};
         for (int k = 0; k < 8; k++)
@@ -380,9 +366,8 @@ static void put_zeros(struct buf *out, size_t bytes)
     }
 }
 
-static void expansion_stops_at_the_limit(void **state)
+static void expansion_stops_at_the_limit(void **)
 {
-    (void)state;
     buf_clear(&blob);
     put_zeros(&blob, SEGMENT_MAX_BYTES);
     assert_true(blob.n < 10000);

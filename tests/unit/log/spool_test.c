@@ -56,18 +56,16 @@ int fdatasync(int fd)
     return sync_observe(fd, SYS_fdatasync);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     syncs = (struct syncs){0};
     strcpy(dir, "/tmp/queen-spool-XXXXXX");
     return mkdtemp(dir) == NULL ? -1 : 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
     char command[128];
-    (void)state;
     (void)snprintf(command, sizeof command, "rm -rf %s", dir);
     return system(command);
 }
@@ -170,9 +168,8 @@ static void write_file(const char *path, const char *p, size_t n)
     (void)close(fd);
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
-    (void)state;
     struct spool_writer w;
     int numbers[100];
     int64_t torn, skipped;
@@ -187,9 +184,8 @@ static void test_round_trip(void **state)
     assert_int_equal(skipped, 0);
 }
 
-static void test_torn_tail_at_every_byte(void **state)
+static void test_torn_tail_at_every_byte(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct buf bytes = {0}, one = {0};
     int numbers[10];
@@ -211,9 +207,8 @@ static void test_torn_tail_at_every_byte(void **state)
     buf_free(&one);
 }
 
-static void test_damage_at_every_byte_of_the_middle(void **state)
+static void test_damage_at_every_byte_of_the_middle(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct buf bytes = {0}, one = {0};
     int numbers[10];
@@ -245,9 +240,8 @@ static void test_damage_at_every_byte_of_the_middle(void **state)
 }
 
 /* A record inside a payload is never taken for one, even when the one around it is damaged. */
-static void test_record_in_a_payload(void **state)
+static void test_record_in_a_payload(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct buf inner = {0}, bytes = {0}, records = {0};
     int numbers[10];
@@ -275,9 +269,8 @@ static void test_record_in_a_payload(void **state)
     buf_free(&records);
 }
 
-static void test_large_records_and_seek(void **state)
+static void test_large_records_and_seek(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct spool_reader r;
     struct spool_record record;
@@ -311,9 +304,8 @@ static void test_large_records_and_seek(void **state)
     buf_free(&payload);
 }
 
-static void test_file_of_a_living_writer(void **state)
+static void test_file_of_a_living_writer(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct spool_reader r;
     struct spool_record record;
@@ -333,9 +325,8 @@ static void test_file_of_a_living_writer(void **state)
 }
 
 /* The lock goes with a killed writer, and its records stay. */
-static void test_killed_writer(void **state)
+static void test_killed_writer(void **)
 {
-    (void)state;
     int ready[2], numbers[10];
     int64_t torn, skipped;
     char c;
@@ -358,9 +349,8 @@ static void test_killed_writer(void **state)
     (void)close(ready[1]);
 }
 
-static void test_several_files_in_order(void **state)
+static void test_several_files_in_order(void **)
 {
-    (void)state;
     static char names[8][PATH_MAX];
     struct spool_writer w;
     int numbers[10], next = 1;
@@ -378,9 +368,8 @@ static void test_several_files_in_order(void **state)
 }
 
 /* A full disk, as far as a process can have one of its own: a limit of the file size. */
-static void test_failed_write_keeps_the_earlier_records(void **state)
+static void test_failed_write_keeps_the_earlier_records(void **)
 {
-    (void)state;
     static char names[8][PATH_MAX];
     struct rlimit old, small;
     struct spool_writer w;
@@ -422,9 +411,8 @@ static void append_fails_to_sync(struct spool_writer *w, int n)
     buf_free(&records);
 }
 
-static void test_append_succeeds_only_after_its_records_are_synced(void **state)
+static void test_append_succeeds_only_after_its_records_are_synced(void **)
 {
-    (void)state;
     struct spool_writer w;
     struct stat st;
     int numbers[10];
@@ -441,9 +429,8 @@ static void test_append_succeeds_only_after_its_records_are_synced(void **state)
     assert_int_equal(read_all(only_file(), numbers, 10, &torn, &skipped), 2);
 }
 
-static void test_new_file_is_used_only_after_its_directory_is_synced(void **state)
+static void test_new_file_is_used_only_after_its_directory_is_synced(void **)
 {
-    (void)state;
     static char names[2][PATH_MAX];
     struct spool_writer w;
     assert_true(spool_writer_open(&w, dir, &err));
@@ -456,9 +443,8 @@ static void test_new_file_is_used_only_after_its_directory_is_synced(void **stat
     spool_writer_close(&w);
 }
 
-static void test_foreign_file(void **state)
+static void test_foreign_file(void **)
 {
-    (void)state;
     char path[PATH_MAX];
     int numbers[10];
     int64_t torn, skipped;

@@ -25,7 +25,7 @@ static void assert_hash(struct slice text, const char *expected)
 }
 
 /* "abc...zabc...": the lengths are the borders between the branches of XXH3. */
-static void known_values_by_length(void **state)
+static void known_values_by_length(void **)
 {
     static const struct {
         size_t n;
@@ -44,7 +44,6 @@ static void known_values_by_length(void **state)
         {1025, "3cfd5791794dbdf7c180534771fac3f5"},    {65535, "76a629da54244b3dc9ece5ac456d0173"},
         {1000000, "76238a5511d6dbb5c117d8051e77a70d"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         char *text = malloc(cases[i].n == 0 ? 1 : cases[i].n);
         assert_non_null(text);
@@ -55,9 +54,8 @@ static void known_values_by_length(void **state)
     }
 }
 
-static void known_values_by_content(void **state)
+static void known_values_by_content(void **)
 {
-    (void)state;
     assert_hash((struct slice){NULL, 0}, "99aa06d3014798d86001c324468d497f");
     assert_hash(SLICE_LITERAL("a\0b"), "39797789ed4c7ea0d5a06cd078125351");
     assert_hash(SLICE_LITERAL("\xc3\xa9t\xc3\xa9"), "0c9de9dcd5d4f1fc12691c6f699fafe8");
@@ -69,10 +67,9 @@ static void known_values_by_content(void **state)
     assert_hash((struct slice){all, sizeof all}, "f1f8a93f50849ac39408a4433b952d71");
 }
 
-static void order_is_by_bytes(void **state)
+static void order_is_by_bytes(void **)
 {
     struct txn_hash a = {{0}}, b = {{0}};
-    (void)state;
     assert_int_equal(txn_hash_compare(&a, &b), 0);
     b.bytes[15] = 1;
     assert_true(txn_hash_compare(&a, &b) < 0);
@@ -95,13 +92,12 @@ static void assert_same(struct txn_hash a, struct txn_hash b, bool same)
     assert_int_equal(memcmp(&a, &b, sizeof a) == 0, same);
 }
 
-static void the_fingerprint_is_of_the_set(void **state)
+static void the_fingerprint_is_of_the_set(void **)
 {
     static const char *const abc[] = {"a", "b", "c"}, *const cab[] = {"c", "a", "b"},
                              *const doubled[] = {"b", "c", "a", "b", "b", "c"},
                              *const abd[] = {"a", "b", "d"};
     size_t n;
-    (void)state;
     struct txn_hash whole = print_of(abc, 3, &n);
     assert_int_equal(n, 3);
     assert_same(whole, print_of(cab, 3, &n), true);
@@ -118,21 +114,19 @@ static void the_fingerprint_is_of_the_set(void **state)
 }
 
 /* The count takes part: the fingerprint is not just the hash of the sorted hashes. */
-static void the_fingerprint_holds_the_count(void **state)
+static void the_fingerprint_holds_the_count(void **)
 {
     struct txn_hash hashes[2] = {{{0}}, {{1}}};
     size_t n;
-    (void)state;
     struct txn_hash plain = txn_hash_of((struct slice){(char *)hashes, sizeof hashes});
     assert_same(txn_hash_fingerprint(hashes, 2, &n), plain, false);
 }
 
-static void the_hashes_end_up_sorted_and_distinct(void **state)
+static void the_hashes_end_up_sorted_and_distinct(void **)
 {
     struct txn_hash hashes[SET_MAX], first[SET_MAX];
     uint32_t seed = 1;
     size_t n, again;
-    (void)state;
     for (size_t i = 0; i < SET_MAX; i++) {
         char id[16];
         seed = seed * 1664525u + 1013904223u;

@@ -25,9 +25,8 @@ static bool all_is_given_back(void)
     return pg_lane_up(lane) == 1 && pg_lane_up(seldom) == 0;
 }
 
-static void opened_and_given_back(void **state)
+static void opened_and_given_back(void **)
 {
-    (void)state;
     lane = seldom = lane_of_role(10, 1, PG_LANE_ON_DEMAND);
     check_works();
     lane = lane_make(4, LONG_MS);
@@ -50,9 +49,8 @@ static bool growth_has_stopped(void)
 }
 
 /* With a limit of four, a third connection would leave fewer than two free. */
-static void spare_connections_stay_free(void **state)
+static void spare_connections_stay_free(void **)
 {
-    (void)state;
     struct probe p[3];
     lane = lane_of_role(4, 4, PG_LANE_STANDING);
     lane_fill(2);
@@ -70,9 +68,8 @@ static void spare_connections_stay_free(void **state)
     pg_lane_free(lane);
 }
 
-static void yielding(void **state)
+static void yielding(void **)
 {
-    (void)state;
     struct probe p = probe_of(&held), q = probe_of(&held);
     lane = lane_make(2, LONG_MS);
     lane_fill(2);
@@ -92,9 +89,8 @@ static void yielding(void **state)
 }
 
 /* Otherwise it could keep the connection that a standing lane lacks. */
-static void optional_lane_yields_its_only_connection(void **state)
+static void optional_lane_yields_its_only_connection(void **)
 {
-    (void)state;
     struct probe p = probe_of(&one);
     lane = lane_of_role(10, 1, PG_LANE_OPTIONAL);
     check_works();
@@ -115,9 +111,8 @@ static void optional_lane_yields_its_only_connection(void **state)
 }
 
 /* Pushes that have waited long go to the spool as soon as their lane is not connected. */
-static void deadline_is_no_outage(void **state)
+static void deadline_is_no_outage(void **)
 {
-    (void)state;
     struct probe p = probe_of(&nap);
     lane = lane_make(2, LONG_MS);
     check_works();
@@ -135,9 +130,8 @@ static bool limit_is_reported(void)
     return pg_lanes_shortage().at_limit > 0;
 }
 
-static void shortage(void **state)
+static void shortage(void **)
 {
-    (void)state;
     struct probe p = probe_of(&one);
     struct pg_lane *optional = lane_of_role(0, 1, PG_LANE_OPTIONAL);
     pg_lane_submit(optional, &p.job);

@@ -55,9 +55,8 @@ static inline void probe_done(struct pg_job *job, const struct pg_outcome *outco
         loop_stop(loop);
 }
 
-static inline void guard_fire(struct loop_timer *timer)
+static inline void guard_fire(struct loop_timer *)
 {
-    (void)timer;
     (void)fprintf(stderr, "the test hangs\n");
     postgres_destroy(&pg);
     abort();
@@ -122,9 +121,8 @@ static inline struct pg_lane *lane_make(int connections, uint64_t timeout_ms)
     return pg_lane_new(loop, &config);
 }
 
-static inline void count_build(struct pg_job *job, struct pg_params *params)
+static inline void count_build(struct pg_job *job, struct pg_params *)
 {
-    (void)params;
     TABLE_OWNER(job, struct probe, job)->builds++;
 }
 
@@ -207,9 +205,8 @@ static inline void lane_fill(size_t connections)
     assert_int_equal(pg_lane_up(lane), connections);
 }
 
-static inline int setup(void **state)
+static inline int setup(void **)
 {
-    (void)state;
     logger_init("lane_test", getenv("VERBOSE") != NULL ? LOGGER_DEBUG : LOGGER_ERROR);
     postgres_make(&pg);
     postgres_ask(&pg, "create table kept (n int8)");
@@ -220,9 +217,8 @@ static inline int setup(void **state)
     return 0;
 }
 
-static inline int teardown(void **state)
+static inline int teardown(void **)
 {
-    (void)state;
     loop_free(loop);
     postgres_destroy(&pg);
     return 0;

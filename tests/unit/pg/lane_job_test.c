@@ -19,9 +19,8 @@ static const char types_text[] = "t|-5|-6000000000|h\xc3\xa9|\\x00ff|"
                                  "0a000000-0000-0000-0000-0000000000ff||{1,NULL,-3}|{4,5}|"
                                  "{a,NULL,\"\"}|{\"\\\\x01\"}|{}|{t,f}";
 
-static void types_build(struct pg_job *job, struct pg_params *p)
+static void types_build(struct pg_job *, struct pg_params *p)
 {
-    (void)job;
     struct uuid u = {{10, [15] = 255}};
     pg_param_bool(p, true);
     pg_param_int4(p, -5);
@@ -79,9 +78,8 @@ static void types_check(const struct pg_outcome *outcome)
     assert_true(slice_is(pg_get_bytes(r, 0, 13), "UTC|UTF8|queen-test"));
 }
 
-static void every_type(void **state)
+static void every_type(void **)
 {
-    (void)state;
     static const struct pg_statement types = {
         .name = "types",
         .sql = "select concat_ws('|', $1, $2, $3, $4, $5, $6, coalesce($7, ''), $8::text, $9::text,"
@@ -105,9 +103,8 @@ static void every_type(void **state)
     pg_lane_free(lane);
 }
 
-static void many_statements(void **state)
+static void many_statements(void **)
 {
-    (void)state;
     enum { COUNT = 300 };
     static struct pg_statement statements[COUNT];
     static char names[COUNT][16];
@@ -124,9 +121,8 @@ static void many_statements(void **state)
     pg_lane_free(lane);
 }
 
-static void server_errors(void **state)
+static void server_errors(void **)
 {
-    (void)state;
     static const struct pg_statement bad = {
         .name = "bad", .sql = "select 1 / $1", .param_count = 1, .types = {PG_INT8}};
     static const struct pg_statement wrong = {.name = "wrong", .sql = "select nonsense"};
@@ -151,9 +147,8 @@ static void server_errors(void **state)
     pg_lane_free(lane);
 }
 
-static void deadlines(void **state)
+static void deadlines(void **)
 {
-    (void)state;
     struct probe running = probe_of(&nap), waiting = probe_of(&one), late = probe_of(&one);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
@@ -185,9 +180,8 @@ static void deadlines(void **state)
     pg_lane_free(lane);
 }
 
-static void freeing(void **state)
+static void freeing(void **)
 {
-    (void)state;
     struct probe running = probe_of(&nap), a = probe_of(&one), b = probe_of(&one);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
@@ -215,9 +209,8 @@ static void idle_call(void *owner)
     assert_true(pg_lane_queued(lane) <= 3);
 }
 
-static void idle_owner(void **state)
+static void idle_owner(void **)
 {
-    (void)state;
     struct pg_lane_config config = {.name = "test",
                                     .conninfo = pg.conninfo,
                                     .connections = 3,
@@ -253,9 +246,8 @@ static bool lane_lost_one(void)
 }
 
 /* Also on the connection that follows one that was lost. */
-static void notifications(void **state)
+static void notifications(void **)
 {
-    (void)state;
     static const struct pg_statement own = {.name = "own", .sql = "notify spoken, 'mine'"};
     struct pg_lane_config config = {.name = "test",
                                     .conninfo = pg.conninfo,
@@ -289,9 +281,8 @@ static void notifications(void **state)
     pg_lane_free(lane);
 }
 
-static void thousands(void **state)
+static void thousands(void **)
 {
-    (void)state;
     enum { COUNT = 5000 };
     struct probe *p = mem_zalloc(COUNT * sizeof *p);
     for (int connections = 1; connections <= 3; connections += 2) {
@@ -314,9 +305,8 @@ static void thousands(void **state)
     free(p);
 }
 
-static void large_parameters(void **state)
+static void large_parameters(void **)
 {
-    (void)state;
     static const size_t sizes[] = {0, 1, 65536, 1 << 20, 10 << 20};
     enum { COUNT = sizeof sizes / sizeof *sizes };
     struct probe p[COUNT];
@@ -336,9 +326,8 @@ static void large_parameters(void **state)
 }
 
 /* A schema upgrade below a prepared statement. */
-static void plan_changed(void **state)
+static void plan_changed(void **)
 {
-    (void)state;
     static const struct pg_statement star = {.name = "star", .sql = "select * from shape"};
     struct probe p = probe_of(&star);
     lane = lane_make(1, LONG_MS);

@@ -35,9 +35,8 @@ static bool stuck_is_built(void)
 
 /* The backend dies while most of the statement is still on our side: nothing happened, so the job
  * simply runs again. */
-static void lost_while_sending(void **state)
+static void lost_while_sending(void **)
 {
-    (void)state;
     stuck = probe_of(&size_of);
     stuck.job.build = bytes_build;
     stuck.size = 1;
@@ -59,9 +58,8 @@ static void lost_while_sending(void **state)
     pg_lane_free(lane);
 }
 
-static void backend_killed(void **state)
+static void backend_killed(void **)
 {
-    (void)state;
     struct probe p = probe_of(&nap), q = probe_of(&one);
     run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
@@ -97,26 +95,23 @@ static void time_out(uint64_t timeout_ms)
 }
 
 /* The connections that were silent meanwhile are not trusted: the server may be dead. */
-static void silent_connections_are_replaced(void **state)
+static void silent_connections_are_replaced(void **)
 {
-    (void)state;
     time_out(2500);
     run_until(none_is_left);
     pg_lane_free(lane);
 }
 
 /* A statement whose deadline was near tells nothing about the server. */
-static void short_silence_is_no_sign(void **state)
+static void short_silence_is_no_sign(void **)
 {
-    (void)state;
     time_out(300);
     assert_false(none_is_left());
     pg_lane_free(lane);
 }
 
-static void backend_terminated(void **state)
+static void backend_terminated(void **)
 {
-    (void)state;
     struct probe p = probe_of(&nap);
     run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
@@ -131,9 +126,8 @@ static void backend_terminated(void **state)
     pg_lane_free(lane);
 }
 
-static void server_restarted(void **state)
+static void server_restarted(void **)
 {
-    (void)state;
     struct probe p = probe_of(&nap), dead = probe_of(&one), later = probe_of(&one);
     lane = lane_make(2, LONG_MS);
     run_until(lane_is_up);
@@ -167,9 +161,8 @@ static bool waits_for_standby(void)
 }
 
 /* A cancelled wait for the standbys looks like success, yet a failover may lose the commit. */
-static void standby_wait_cancelled(void **state)
+static void standby_wait_cancelled(void **)
 {
-    (void)state;
     struct probe p = probe_of(&keep);
     run_until(no_backend_is_left);
     lane = lane_make(1, LONG_MS);
@@ -199,9 +192,8 @@ static bool is_writable(void)
     return !is_read_only();
 }
 
-static void read_only_server(void **state)
+static void read_only_server(void **)
 {
-    (void)state;
     struct probe p = probe_of(&keep), q = probe_of(&keep);
     lane = lane_make(1, LONG_MS);
     run_until(lane_is_up);
@@ -233,9 +225,8 @@ static void read_only_server(void **state)
 }
 
 /* The first host accepts and never answers; the second is the server. */
-static void silent_host(void **state)
+static void silent_host(void **)
 {
-    (void)state;
     char dir[] = "/tmp/queen-silent-XXXXXX", conninfo[300];
     assert_non_null(mkdtemp(dir));
     struct sockaddr_un at = {.sun_family = AF_UNIX};
@@ -256,9 +247,8 @@ static void silent_host(void **state)
     (void)rmdir(dir);
 }
 
-static void no_server(void **state)
+static void no_server(void **)
 {
-    (void)state;
     static const char *const conninfos[] = {"host=/nonexistent user=queen", "host='unbalanced",
                                             "postgresql://%%%"};
     for (size_t i = 0; i < 3; i++) {

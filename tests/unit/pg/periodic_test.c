@@ -41,9 +41,8 @@ static void run_next_round(void)
     run_until(is_pausing);
 }
 
-static uint64_t last_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t last_done(struct pg_job *, const struct pg_outcome *)
 {
-    (void)job, (void)outcome;
     dones++;
     return FOR_EVER_MS;
 }
@@ -51,22 +50,19 @@ static uint64_t last_done(struct pg_job *job, const struct pg_outcome *outcome)
 static struct pg_step second_step = {.done = last_done};
 static bool failing_in_round;
 
-static uint64_t first_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t first_done(struct pg_job *, const struct pg_outcome *outcome)
 {
-    (void)job;
     assert_int_equal(outcome->status, PG_DONE);
     return pg_periodic_continue(&periodic, &second_step);
 }
 
-static void second_build(struct pg_job *job, struct pg_params *params)
+static void second_build(struct pg_job *, struct pg_params *)
 {
-    (void)job, (void)params;
     failing_in_round = periodic.failing;
 }
 
-static void only_the_end_of_a_round_changes_failing(void **state)
+static void only_the_end_of_a_round_changes_failing(void **)
 {
-    (void)state;
     static const struct pg_step first = {.statement = &one, .done = first_done};
     second_step.statement = &broken;
     second_step.build = second_build;
@@ -79,16 +75,14 @@ static void only_the_end_of_a_round_changes_failing(void **state)
     stop();
 }
 
-static void waking_build(struct pg_job *job, struct pg_params *params)
+static void waking_build(struct pg_job *, struct pg_params *)
 {
-    (void)job, (void)params;
     if (dones == 0)
         pg_periodic_wake(&periodic, clock_mono_ms());
 }
 
-static void a_wake_during_a_round_ends_one_pause(void **state)
+static void a_wake_during_a_round_ends_one_pause(void **)
 {
-    (void)state;
     static const struct pg_step step = {&one, waking_build, last_done, NULL};
     start((struct pg_periodic){.first = &step});
     run_until(has_run_twice);
@@ -96,15 +90,13 @@ static void a_wake_during_a_round_ends_one_pause(void **state)
     stop();
 }
 
-static uint64_t skip_twice(struct pg_job *job)
+static uint64_t skip_twice(struct pg_job *)
 {
-    (void)job;
     return ++skips <= 2 ? 1 : 0;
 }
 
-static void a_skipped_round_runs_nothing(void **state)
+static void a_skipped_round_runs_nothing(void **)
 {
-    (void)state;
     static const struct pg_step step = {.statement = &one, .done = last_done};
     start((struct pg_periodic){.first = &step, .skip = skip_twice});
     run_until(is_pausing);
@@ -113,16 +105,14 @@ static void a_skipped_round_runs_nothing(void **state)
     stop();
 }
 
-static uint64_t endless_done(struct pg_job *job, const struct pg_outcome *outcome)
+static uint64_t endless_done(struct pg_job *, const struct pg_outcome *)
 {
-    (void)job, (void)outcome;
     dones++;
     return pg_periodic_continue(&periodic, periodic.first);
 }
 
-static void freeing_the_lane_ends_a_round_without_a_failure(void **state)
+static void freeing_the_lane_ends_a_round_without_a_failure(void **)
 {
-    (void)state;
     static const struct pg_step step = {.statement = &nap, .done = endless_done};
     start((struct pg_periodic){.first = &step});
     run_until(sleeper_runs);

@@ -17,9 +17,8 @@ static void check(const struct pg_params *p, int index, const void *bytes, size_
 
 #define CHECK(p, index, literal) check(p, index, literal, sizeof(literal) - 1)
 
-static void scalars(void **state)
+static void scalars(void **)
 {
-    (void)state;
     struct pg_params p = {0};
     struct uuid u = {{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 255}};
     pg_param_bool(&p, true);
@@ -48,9 +47,8 @@ static void scalars(void **state)
     pg_params_free(&p);
 }
 
-static void arrays(void **state)
+static void arrays(void **)
 {
-    (void)state;
     struct pg_params p = {0};
     struct uuid u = {{0xaa, 0xbb}};
     pg_param_bool(&p, true); /* arrays need not start at the buffer's start */
@@ -88,9 +86,8 @@ static void arrays(void **state)
     pg_params_free(&p);
 }
 
-static void empty_array(void **state)
+static void empty_array(void **)
 {
-    (void)state;
     struct pg_params p = {0};
     pg_array_begin(&p, PG_BYTEA);
     pg_array_end(&p);

@@ -48,31 +48,20 @@ uint64_t clock_mono_us(void)
     return sim.now_us;
 }
 
-uint64_t loop_now_ms(const struct loop *loop)
+uint64_t loop_now_ms(const struct loop *)
 {
-    (void)loop;
     return sim.now_us / 1000;
 }
 
 /* The simulation asks the pacer at every tick, so it needs no timers. */
-void loop_timer_set(struct loop *loop, struct loop_timer *timer, uint64_t at_ms)
-{
-    (void)loop, (void)timer, (void)at_ms;
-}
+void loop_timer_set(struct loop *, struct loop_timer *, uint64_t) {}
 
-void loop_timer_cancel(struct loop *loop, struct loop_timer *timer)
-{
-    (void)loop, (void)timer;
-}
+void loop_timer_cancel(struct loop *, struct loop_timer *) {}
 
-void loop_task_queue(struct loop *loop, struct loop_task *task)
-{
-    (void)loop, (void)task;
-}
+void loop_task_queue(struct loop *, struct loop_task *) {}
 
-bool pg_lane_has_idle(const struct pg_lane *lane)
+bool pg_lane_has_idle(const struct pg_lane *)
 {
-    (void)lane;
     return sim.pacer.in_flight < CONNECTIONS;
 }
 
@@ -157,50 +146,44 @@ static uint64_t wait_percent(struct load load)
     return 100 * mean_wait_us(&load, true) / mean_wait_us(&load, false);
 }
 
-static void convoys_merge_where_commits_are_slow(void **state)
+static void convoys_merge_where_commits_are_slow(void **)
 {
-    (void)state;
     for (size_t clients = 8; clients <= CLIENTS_MAX; clients *= 2)
         assert_in_range(
             wait_percent((struct load){.fsync_us = SLOW_US, .clients = clients, .think_us = 300}),
             1, 70);
 }
 
-static void a_light_load_does_not_wait_for_the_statement_before_it(void **state)
+static void a_light_load_does_not_wait_for_the_statement_before_it(void **)
 {
-    (void)state;
     assert_in_range(
         wait_percent((struct load){.fsync_us = SLOW_US, .interval_us = 5000, .busy_disk = true}), 1,
         60);
 }
 
-static void an_early_start_that_takes_the_last_connection_is_given_up(void **state)
+static void an_early_start_that_takes_the_last_connection_is_given_up(void **)
 {
-    (void)state;
     assert_in_range(
         wait_percent((struct load){.fsync_us = SLOW_US, .clients = 3, .think_us = 2000}), 1, 103);
     assert_in_range(wait_percent((struct load){.fsync_us = SLOW_US, .interval_us = 2000}), 1, 103);
 }
 
-static void an_early_start_that_meets_a_lock_is_given_up(void **state)
+static void an_early_start_that_meets_a_lock_is_given_up(void **)
 {
-    (void)state;
     struct load load = {.fsync_us = SLOW_US, .clients = 2, .think_us = 2000, .one_lock = true};
     mean_wait_us(&load, true);
     assert_in_range(sim.misses, 1, sim.served / 50);
 }
 
-static void a_wait_for_clients_that_do_not_return_is_given_up(void **state)
+static void a_wait_for_clients_that_do_not_return_is_given_up(void **)
 {
-    (void)state;
     assert_in_range(
         wait_percent((struct load){.fsync_us = SLOW_US, .clients = 16, .think_us = 20000}), 1, 103);
     assert_in_range(wait_percent((struct load){.fsync_us = SLOW_US, .interval_us = 250}), 1, 103);
 }
 
-static void fast_commits_keep_their_pace(void **state)
+static void fast_commits_keep_their_pace(void **)
 {
-    (void)state;
     for (size_t clients = 1; clients <= CLIENTS_MAX; clients *= 4)
         assert_int_equal(
             wait_percent((struct load){.fsync_us = FAST_US, .clients = clients, .think_us = 300}),

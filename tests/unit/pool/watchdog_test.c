@@ -32,9 +32,8 @@ static struct shm *shm;
 static struct watchdog dog;
 static struct err err;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
     settings.run_dir = run_dir;
@@ -44,10 +43,9 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     char path[128];
-    (void)state;
     shm_detach(dog.shm);
     shm_detach(shm);
     assert_true(shm_remove(&settings, &err));
@@ -118,9 +116,8 @@ static int worker_end(pid_t pid)
     return WTERMSIG(status);
 }
 
-static void a_waiting_process_is_killed_at_the_limit(void **state)
+static void a_waiting_process_is_killed_at_the_limit(void **)
 {
-    (void)state;
     pid_t pid = worker_start(WAITS);
     look(LIMIT_LOOKS);
     assert_int_equal(worker_end(pid), SIGTERM);
@@ -129,26 +126,23 @@ static void a_waiting_process_is_killed_at_the_limit(void **state)
     assert_int_equal(worker_end(pid), SIGKILL);
 }
 
-static void a_slow_process_is_spared(void **state)
+static void a_slow_process_is_spared(void **)
 {
-    (void)state;
     pid_t pid = worker_start(COMPUTES);
     look(10 * LIMIT_LOOKS);
     assert_int_equal(worker_end(pid), SIGTERM);
 }
 
-static void a_process_that_waits_for_a_disk_is_spared(void **state)
+static void a_process_that_waits_for_a_disk_is_spared(void **)
 {
-    (void)state;
     skip_without_robust_list(); /* qemu-user also turns vfork into fork, which does not wait */
     pid_t pid = worker_start(WAITS_FOR_A_DISK);
     look(10 * LIMIT_LOOKS);
     assert_int_equal(worker_end(pid), SIGTERM);
 }
 
-static void a_process_in_a_debugger_is_spared(void **state)
+static void a_process_in_a_debugger_is_spared(void **)
 {
-    (void)state;
     pid_t pid = worker_start(WAITS);
     if (ptrace(PTRACE_SEIZE, pid, NULL, NULL) != 0) {
         (void)worker_end(pid);
@@ -161,9 +155,8 @@ static void a_process_in_a_debugger_is_spared(void **state)
     assert_int_equal(worker_end(pid), SIGTERM);
 }
 
-static void the_lock_of_a_frozen_process_does_not_stop_the_watchdog(void **state)
+static void the_lock_of_a_frozen_process_does_not_stop_the_watchdog(void **)
 {
-    (void)state;
     skip_without_robust_list();
     pid_t pid = worker_start(HOLDS_THE_SLOTS);
     look(LIMIT_LOOKS + 1);

@@ -33,9 +33,8 @@ static bool hear_release(uint64_t partition, int64_t offset)
         shm, &(struct board_event){.key = A, .partition = uuid_number(partition), .last = offset});
 }
 
-static void test_a_backlog_is_left_to_autopilot(void **state)
+static void test_a_backlog_is_left_to_autopilot(void **)
 {
-    (void)state;
     open_list(A);
     assert_int_equal(take_few(1, false), BOARD_EMPTY);
     push(1, 0);
@@ -47,9 +46,8 @@ static void test_a_backlog_is_left_to_autopilot(void **state)
     assert_int_equal(take_few(2, false), BOARD_TAKEN);
 }
 
-static void test_busy_consumers_count_once_and_while_their_leases_are_recent(void **state)
+static void test_busy_consumers_count_once_and_while_their_leases_are_recent(void **)
 {
-    (void)state;
     struct uuid further = uuid_number(3);
     open_list(A);
     for (uint64_t partition = 1; partition <= 3; partition++)
@@ -67,9 +65,8 @@ static void test_busy_consumers_count_once_and_while_their_leases_are_recent(voi
     assert_int_equal(take_few(4, false), BOARD_TAKEN);
 }
 
-static void test_autopilot_does_not_have_a_backlog_listed(void **state)
+static void test_autopilot_does_not_have_a_backlog_listed(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     push(2, 0);
@@ -81,9 +78,8 @@ static void test_autopilot_does_not_have_a_backlog_listed(void **state)
             .ask);
 }
 
-static void test_jobs_that_were_served_before_the_first_answer_go_second(void **state)
+static void test_jobs_that_were_served_before_the_first_answer_go_second(void **)
 {
-    (void)state;
     assert_int_equal(take(A), CLOSED);
     uint64_t asked = clock_mono_us();
     assert_true(board_jobs_claimed(shm, A, &(struct board_jobs_claim){JOBS, asked, 0, 0, false}));
@@ -92,9 +88,8 @@ static void test_jobs_that_were_served_before_the_first_answer_go_second(void **
     assert_int_equal(take_few(1, false), BOARD_JOBS);
 }
 
-static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **state)
+static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **)
 {
-    (void)state;
     open_list(A);
     for (uint64_t partition = 1; partition <= 4; partition++)
         push(partition, 0);
@@ -105,9 +100,8 @@ static void test_stale_partitions_go_unless_they_were_pushed_to_since(void **sta
     assert_int_equal(take(A), NOTHING);
 }
 
-static void test_one_pop_claims_a_job_and_all_claim_a_backlog(void **state)
+static void test_one_pop_claims_a_job_and_all_claim_a_backlog(void **)
 {
-    (void)state;
     open_list(A);
     uint64_t asked = push_and_take_job(0);
     assert_int_equal(take(A), NOTHING);
@@ -129,9 +123,8 @@ static int turns_for(uint32_t jobs)
     return turns;
 }
 
-static void test_counted_jobs_get_as_many_turns_as_they_need(void **state)
+static void test_counted_jobs_get_as_many_turns_as_they_need(void **)
 {
-    (void)state;
     open_list(A);
     board_pushed(shm, A.queue, &JOBS, 4, 5);
     assert_int_equal(turns_for(2), 3);
@@ -143,9 +136,8 @@ static void test_counted_jobs_get_as_many_turns_as_they_need(void **state)
     assert_int_equal(turns_for(1), 4);
 }
 
-static void test_a_claim_hides_no_later_push_or_nack(void **state)
+static void test_a_claim_hides_no_later_push_or_nack(void **)
 {
-    (void)state;
     open_list(A);
     uint64_t asked = push_and_take_job(0);
     board_pushed(shm, A.queue, &JOBS, 1, 1);
@@ -164,9 +156,8 @@ static bool list_passes_queue(void)
     return turn.answer == BOARD_EMPTY && turn.sure;
 }
 
-static void test_a_list_passes_a_claim_only_if_its_jobs_were_counted(void **state)
+static void test_a_list_passes_a_claim_only_if_its_jobs_were_counted(void **)
 {
-    (void)state;
     open_list(A);
     board_pushed(shm, A.queue, &JOBS, 2, 3);
     assert_int_equal(turns_for(10), 1);
@@ -179,9 +170,8 @@ static void test_a_list_passes_a_claim_only_if_its_jobs_were_counted(void **stat
     assert_false(list_passes_queue());
 }
 
-static void test_an_older_answer_keeps_the_due_time_of_a_job(void **state)
+static void test_an_older_answer_keeps_the_due_time_of_a_job(void **)
 {
-    (void)state;
     open_list(A);
     pass_ms(TRUST_MS);
     uint64_t asked = push_and_take_job(0);
@@ -195,9 +185,8 @@ static void test_an_older_answer_keeps_the_due_time_of_a_job(void **state)
     assert_true(last.ask);
 }
 
-static void test_an_older_claim_hides_no_job_that_an_answer_names(void **state)
+static void test_an_older_claim_hides_no_job_that_an_answer_names(void **)
 {
-    (void)state;
     open_list(A);
     uint64_t claimed = push_and_take_job(0);
     struct board_look look = {.from = BOARD_START,
@@ -214,9 +203,8 @@ static void test_an_older_claim_hides_no_job_that_an_answer_names(void **state)
     assert_int_equal(take_few(1, false), BOARD_JOBS);
 }
 
-static void test_missed_partitions_make_room_for_a_push(void **state)
+static void test_missed_partitions_make_room_for_a_push(void **)
 {
-    (void)state;
     open_list(A);
     uint64_t count = 0;
     while (stats().entries == count)
@@ -226,9 +214,8 @@ static void test_missed_partitions_make_room_for_a_push(void **state)
     assert_int_equal(take(A), count);
 }
 
-static void test_a_release_elsewhere_frees_what_was_held(void **state)
+static void test_a_release_elsewhere_frees_what_was_held(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 5);
     assert_int_equal(take(A), 1);
@@ -245,9 +232,8 @@ static void test_a_release_elsewhere_frees_what_was_held(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
-static void test_a_lease_that_was_acked_elsewhere_hides_no_push(void **state)
+static void test_a_lease_that_was_acked_elsewhere_hides_no_push(void **)
 {
-    (void)state;
     struct uuid id = uuid_number(1);
     open_list(A);
     push(1, 5);
@@ -261,9 +247,8 @@ static void test_a_lease_that_was_acked_elsewhere_hides_no_push(void **state)
     assert_true(last.ask);
 }
 
-static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(void **state)
+static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(void **)
 {
-    (void)state;
     static struct hint_list hints;
     uint64_t words[HINT_WORDS_MAX];
     struct wake_record records[HINT_WORDS_MAX];
@@ -277,9 +262,8 @@ static void test_a_push_elsewhere_is_ready_for_the_groups_that_did_not_take_it(v
     assert_int_equal(take(B), 7);
 }
 
-static void test_hints_that_do_not_fit_still_name_their_queues(void **state)
+static void test_hints_that_do_not_fit_still_name_their_queues(void **)
 {
-    (void)state;
     enum { QUEUES = 150 };
     static struct hint_list hints;
     uint64_t words[HINT_WORDS_MAX];
@@ -299,9 +283,8 @@ static void test_hints_that_do_not_fit_still_name_their_queues(void **state)
     }
 }
 
-static void test_jobs_keep_their_turn_across_an_answer(void **state)
+static void test_jobs_keep_their_turn_across_an_answer(void **)
 {
-    (void)state;
     open_list(A);
     for (int i = 0; i < 6; i++) {
         uint64_t first = 10 + (uint64_t)(i + 1) / 2;

@@ -38,9 +38,8 @@ static enum board_answer take(struct board_key key)
 }
 
 /* A process is killed while it holds a shard's lock: that shard is emptied, the others go on. */
-static void test_a_holder_that_dies(void **state)
+static void test_a_holder_that_dies(void **)
 {
-    (void)state;
     skip_without_robust_list();
     int held[2];
     char c;
@@ -138,9 +137,8 @@ static void assert_whole(void)
     assert_int_equal(s.entries, 0);
 }
 
-static void test_several_processes(void **state)
+static void test_several_processes(void **)
 {
-    (void)state;
     pid_t pids[CROWD];
     for (uint64_t i = 0; i < CROWD; i++) {
         pids[i] = fork();
@@ -159,9 +157,8 @@ static void test_several_processes(void **state)
     assert_whole();
 }
 
-static void test_killed_while_working(void **state)
+static void test_killed_while_working(void **)
 {
-    (void)state;
     skip_without_robust_list();
     for (uint64_t round = 0; round < 60; round++) {
         pid_t pid = fork();

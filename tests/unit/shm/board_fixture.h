@@ -35,9 +35,8 @@ int64_t clock_wall_us(void)
     return (int64_t)clock_mono_us();
 }
 
-void clock_iso_utc(int64_t wall_us, char out[CLOCK_ISO_SIZE])
+void clock_iso_utc(int64_t, char out[CLOCK_ISO_SIZE])
 {
-    (void)wall_us;
     *out = '\0';
 }
 
@@ -50,10 +49,9 @@ static char run_dir[64];
 static struct settings settings;
 static struct shm *shm;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
     struct err err;
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-board-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
@@ -65,11 +63,10 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     struct err err;
     char path[128];
-    (void)state;
     shm_detach(shm);
     assert_true(shm_remove(&settings, &err));
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);

@@ -47,9 +47,8 @@ static bool is_believed(void)
     return peek(A, LEASE_MS, 0).answer == BOARD_EMPTY;
 }
 
-static void test_a_peek_takes_nothing_and_knows_the_wait_of_a_push(void **state)
+static void test_a_peek_takes_nothing_and_knows_the_wait_of_a_push(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     push(2, 0);
@@ -60,9 +59,8 @@ static void test_a_peek_takes_nothing_and_knows_the_wait_of_a_push(void **state)
     assert_int_equal(peek(A, TRUST_MS, 0).since_us, 0);
 }
 
-static void test_an_empty_search_holds_until_something_happens(void **state)
+static void test_an_empty_search_holds_until_something_happens(void **)
 {
-    (void)state;
     close_list();
     assert_false(is_believed());
     for (int event = 0; event < 4; event++) {
@@ -84,9 +82,8 @@ static void test_an_empty_search_holds_until_something_happens(void **state)
     assert_int_equal(peek(A, 0, 0).answer, BOARD_CLOSED);
 }
 
-static void test_a_search_without_room_outlasts_pushes_but_no_release(void **state)
+static void test_a_search_without_room_outlasts_pushes_but_no_release(void **)
 {
-    (void)state;
     close_list();
     search(LEASE_MS, true);
     push(1, 0);
@@ -96,9 +93,8 @@ static void test_a_search_without_room_outlasts_pushes_but_no_release(void **sta
     assert_false(is_believed());
 }
 
-static void test_an_idle_key_is_trusted_for_longer_only_under_watch(void **state)
+static void test_an_idle_key_is_trusted_for_longer_only_under_watch(void **)
 {
-    (void)state;
     uint64_t began = clock_mono_us(), far = began + UINT64_C(3600000000);
     open_list(A);
     assert_false(board_needs_watch(shm));
@@ -141,9 +137,8 @@ static void claim_job(int64_t next_ms)
     assert_false(board_jobs_claimed(shm, A, &claim));
 }
 
-static void test_an_idle_answer_outlasts_a_claim_that_brings_a_look_in_time(void **state)
+static void test_an_idle_answer_outlasts_a_claim_that_brings_a_look_in_time(void **)
 {
-    (void)state;
     answer_aged(AGE_MS, -1);
     push(1, 0);
     assert_false(asks(AGE_MS, LONG_MS, false));
@@ -152,26 +147,23 @@ static void test_an_idle_answer_outlasts_a_claim_that_brings_a_look_in_time(void
     assert_true(asks(AGE_MS / 4, LONG_MS, false));
 }
 
-static void test_an_idle_answer_outlasts_no_lease(void **state)
+static void test_an_idle_answer_outlasts_no_lease(void **)
 {
-    (void)state;
     answer_aged(AGE_MS, -1);
     claim_job(AGE_MS);
     served(A, 1, 0, true);
     assert_true(asks(AGE_MS, LONG_MS, false));
 }
 
-static void test_an_answer_with_something_pending_is_not_idle(void **state)
+static void test_an_answer_with_something_pending_is_not_idle(void **)
 {
-    (void)state;
     answer_aged(AGE_MS, AGE_MS);
     assert_true(asks(AGE_MS, LONG_MS, false));
 }
 
 /* The keeper announces a push once. A claim from before that push must not use up the answer. */
-static void test_an_answer_that_names_a_partition_is_not_the_last(void **state)
+static void test_an_answer_that_names_a_partition_is_not_the_last(void **)
 {
-    (void)state;
     struct uuid partition = uuid_number(1);
     answer_aged(AGE_MS, -1);
     push(1, 0);
@@ -186,9 +178,8 @@ static void test_an_answer_that_names_a_partition_is_not_the_last(void **state)
     assert_false(peek(A, 0, LONG_MS).sure);
 }
 
-static void test_an_answer_in_its_last_third_is_renewed_early_once(void **state)
+static void test_an_answer_in_its_last_third_is_renewed_early_once(void **)
 {
-    (void)state;
     answer_aged(AGE_MS, -1);
     assert_false(asks(TRUST_MS, LONG_MS, true));
     assert_false(asks(TRUST_MS, AGE_MS / 10 * 14, false));
@@ -196,9 +187,8 @@ static void test_an_answer_in_its_last_third_is_renewed_early_once(void **state)
     assert_false(asks(TRUST_MS, AGE_MS / 10 * 14, true));
 }
 
-static void test_polls_are_woken_when_a_key_closes_or_opens(void **state)
+static void test_polls_are_woken_when_a_key_closes_or_opens(void **)
 {
-    (void)state;
     open_list(A);
     struct board_look look = {
         .asked_us = 1, .from = BOARD_START, .reached = BOARD_END, .closed = true};

@@ -232,9 +232,8 @@ static void assert_served(size_t g)
     }
 }
 
-static void test_nothing_is_left_behind(void **state)
+static void test_nothing_is_left_behind(void **)
 {
-    (void)state;
     uint64_t rounds = (uint64_t)sized(ROUNDS);
     for (uint64_t round = 0; round < rounds; round++) {
         dice = round;

@@ -1,9 +1,8 @@
 /* The ready board when its memory runs out, and what is given up then. */
 #include "board_steps.h"
 
-static void test_unused_lists_are_given_up(void **state)
+static void test_unused_lists_are_given_up(void **)
 {
-    (void)state;
     open_list(A);
     open_list(B);
     push(1, 0);
@@ -18,9 +17,8 @@ static void test_unused_lists_are_given_up(void **state)
 }
 
 /* One queue cannot take all the room, what does not fit is asked for, and nothing of it stays. */
-static void test_a_full_list(void **state)
+static void test_a_full_list(void **)
 {
-    (void)state;
     uint64_t room = stats().capacity / BOARD_SHARDS;
     open_list(A);
     for (uint64_t i = 0; i < room * 2; i++)
@@ -40,9 +38,8 @@ static void test_a_full_list(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
-static void test_a_full_shard(void **state)
+static void test_a_full_shard(void **)
 {
-    (void)state;
     uint64_t room = stats().capacity / BOARD_SHARDS;
     struct board_key keys[20];
     for (uint64_t k = 0; k < 20; k++) { /* all in one shard */
@@ -73,9 +70,8 @@ static void test_a_full_shard(void **state)
 }
 
 /* Leases whose acks go to another host are never told to have ended. */
-static void test_lost_leases_make_room(void **state)
+static void test_lost_leases_make_room(void **)
 {
-    (void)state;
     uint64_t room = stats().capacity / BOARD_SHARDS;
     open_list(A);
     for (uint64_t i = 0; i < room; i++)
@@ -86,9 +82,8 @@ static void test_lost_leases_make_room(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
-static void test_too_many_lists(void **state)
+static void test_too_many_lists(void **)
 {
-    (void)state;
     uint64_t most = 0;
     for (uint64_t k = 1; stats().overflows == 0; k++, most++)
         assert_int_equal(take((struct board_key){A.queue * k, k}), CLOSED);

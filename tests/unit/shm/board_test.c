@@ -1,9 +1,8 @@
 /* The ready board: every transition. */
 #include "board_steps.h"
 
-static void test_first_contact_is_for_sql(void **state)
+static void test_first_contact_is_for_sql(void **)
 {
-    (void)state;
     assert_int_equal(take(A), CLOSED);
     assert_true(last.ask);
     assert_int_equal(take(A), CLOSED);
@@ -18,9 +17,8 @@ static void test_first_contact_is_for_sql(void **state)
     assert_int_equal(take(A), NOTHING);
 }
 
-static void test_in_the_order_of_pushes_for_each_group(void **state)
+static void test_in_the_order_of_pushes_for_each_group(void **)
 {
-    (void)state;
     open_list(A);
     open_list(B);
     assert_quiet(A);
@@ -43,9 +41,8 @@ static bool drained(struct board_key key)
     return board_is_drained(shm, key, &id);
 }
 
-static void test_who_may_have_the_next_push(void **state)
+static void test_who_may_have_the_next_push(void **)
 {
-    (void)state;
     assert_false(drained(A)); /* nothing is known */
     open_list(A);
     open_list(B);
@@ -70,9 +67,8 @@ static void test_who_may_have_the_next_push(void **state)
     assert_false(drained(A)); /* SQL decides by rules of its own */
 }
 
-static void test_after_a_lease(void **state)
+static void test_after_a_lease(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 4);
     assert_int_equal(take(A), 1);
@@ -94,9 +90,8 @@ static void test_after_a_lease(void **state)
     assert_int_equal(take(A), 1);
 }
 
-static void test_a_push_during_the_claim(void **state)
+static void test_a_push_during_the_claim(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     assert_int_equal(take(A), 1);
@@ -115,9 +110,8 @@ static void test_a_push_during_the_claim(void **state)
     assert_int_equal(take(A), 1);
 }
 
-static void test_a_claim_in_vain(void **state)
+static void test_a_claim_in_vain(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     pass_ms(50);
@@ -131,9 +125,8 @@ static void test_a_claim_in_vain(void **state)
 
 /* A partition that is leased to somebody else is claimed, and the lease ends just then: whoever has
  * claimed it comes back with nothing, and must not take that for the last word. */
-static void test_released_during_a_claim(void **state)
+static void test_released_during_a_claim(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     pass_ms(50);
@@ -144,18 +137,16 @@ static void test_released_during_a_claim(void **state)
     assert_true(last.ask);
 }
 
-static void test_released_by_who_did_not_tell(void **state)
+static void test_released_by_who_did_not_tell(void **)
 {
-    (void)state;
     assert_true(released(A, 1, false));
     open_list(A);
     assert_true(released(A, 1, false));
     assert_int_equal(take(A), 1);
 }
 
-static void test_committed_at_delivery(void **state)
+static void test_committed_at_delivery(void **)
 {
-    (void)state;
     struct uuid id = uuid_number(1);
     open_list(A);
     push(1, 5);
@@ -167,9 +158,8 @@ static void test_committed_at_delivery(void **state)
     assert_int_equal(stats().entries, 0);
 }
 
-static void test_the_end_of_a_lease(void **state)
+static void test_the_end_of_a_lease(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     assert_int_equal(take(A), 1);
@@ -187,9 +177,8 @@ static void test_the_end_of_a_lease(void **state)
 }
 
 /* A lease that another host gave: PostgreSQL says when it ends. */
-static void test_the_end_of_a_foreign_lease(void **state)
+static void test_the_end_of_a_foreign_lease(void **)
 {
-    (void)state;
     assert_int_equal(take(A), CLOSED);
     answer(A, clock_mono_us(), 0, 0, 400);
     assert_int_equal(take(A), NOTHING);
@@ -201,9 +190,8 @@ static void test_the_end_of_a_foreign_lease(void **state)
     assert_in_range(last.again_ms, 0, LEASE_MS + 1);
 }
 
-static void test_a_claim_that_never_ends(void **state)
+static void test_a_claim_that_never_ends(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     assert_int_equal(take(A), 1); /* its process is killed */
@@ -213,9 +201,8 @@ static void test_a_claim_that_never_ends(void **state)
     assert_int_equal(take(A), 1);
 }
 
-static void test_answers_get_old(void **state)
+static void test_answers_get_old(void **)
 {
-    (void)state;
     open_list(A);
     assert_quiet(A);
     pass_ms(TRUST_MS);
@@ -234,9 +221,8 @@ static void test_answers_get_old(void **state)
     assert_false(last.ask);
 }
 
-static void test_an_answer_changes_nothing_that_came_later(void **state)
+static void test_an_answer_changes_nothing_that_came_later(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     push(2, 0);
@@ -254,9 +240,8 @@ static void test_an_answer_changes_nothing_that_came_later(void **state)
     assert_int_equal(take(A), NOTHING);
 }
 
-static void test_the_oldest_come_first(void **state)
+static void test_the_oldest_come_first(void **)
 {
-    (void)state;
     open_list(A);
     push(5, 0);
     push(6, 0);
@@ -270,9 +255,8 @@ static void test_the_oldest_come_first(void **state)
     assert_true(last.ask);
 }
 
-static void test_doubts(void **state)
+static void test_doubts(void **)
 {
-    (void)state;
     const struct board_key doubts[] = {A, {A.queue, 0}, {0, 0}, {0, A.group}};
     for (size_t i = 0; i < sizeof doubts / sizeof *doubts; i++) {
         (void)take(A);
@@ -291,9 +275,8 @@ static void test_doubts(void **state)
 }
 
 /* Somebody else may have ended a lease: a push to the partition asks, once. */
-static void test_a_push_to_a_leased_partition(void **state)
+static void test_a_push_to_a_leased_partition(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     assert_int_equal(take(A), 1);
@@ -315,9 +298,8 @@ static void test_a_push_to_a_leased_partition(void **state)
     assert_false(last.ask);
 }
 
-static void test_closed(void **state)
+static void test_closed(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     board_looked(shm, A,
@@ -342,9 +324,8 @@ static void test_closed(void **state)
     assert_true(last.ask);
 }
 
-static void test_forgotten(void **state)
+static void test_forgotten(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     uint64_t asked = clock_mono_us();
@@ -366,9 +347,8 @@ static void test_forgotten(void **state)
 }
 
 /* PostgreSQL looks at a large queue in parts: the next is asked for before the last has run out. */
-static void test_a_queue_in_parts(void **state)
+static void test_a_queue_in_parts(void **)
 {
-    (void)state;
     open_list(A);
     board_doubt(shm, A);
     pass_ms(50);
@@ -391,9 +371,8 @@ static void test_a_queue_in_parts(void **state)
 }
 
 /* What was consumed while a question was on its way is not named again by the answer. */
-static void test_an_answer_that_is_late(void **state)
+static void test_an_answer_that_is_late(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     push(2, 0);
@@ -410,9 +389,8 @@ static void test_an_answer_that_is_late(void **state)
     assert_int_equal(take(A), 1);
 }
 
-static void test_several_for_one_call(void **state)
+static void test_several_for_one_call(void **)
 {
-    (void)state;
     open_list(A);
     for (uint64_t i = 0; i < 3; i++)
         push(i, 0);
@@ -427,9 +405,8 @@ static void test_several_for_one_call(void **state)
     assert_int_equal(take(A), 2);
 }
 
-static void test_acks_on_another_host(void **state)
+static void test_acks_on_another_host(void **)
 {
-    (void)state;
     open_list(A);
     for (int round = 0; round < 2; round++) {
         pass_ms(1);
@@ -453,9 +430,8 @@ static bool may_continue(uint64_t partition)
     return board_may_continue(shm, A, &id, TRUST_MS, false);
 }
 
-static void test_a_partition_continues_until_another_has_waited(void **state)
+static void test_a_partition_continues_until_another_has_waited(void **)
 {
-    (void)state;
     open_list(A);
     push(1, 0);
     assert_false(may_continue(1));

@@ -4,7 +4,6 @@
 #define TESTS_DIED_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -22,18 +22,16 @@
 static char run_dir[64], path[128];
 static struct err err;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-fifo-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     fifo_path_ack(run_dir, path, sizeof path);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     (void)unlink(path);
     assert_int_equal(rmdir(run_dir), 0);
     return 0;
@@ -47,9 +45,8 @@ static int reader(void)
     return fd;
 }
 
-static void test_paths(void **state)
+static void test_paths(void **)
 {
-    (void)state;
     char p[64];
     fifo_path_ack("/run/q", p, sizeof p);
     assert_string_equal(p, "/run/q/ack.fifo");
@@ -59,9 +56,8 @@ static void test_paths(void **state)
     assert_string_equal(p, "/run/q/wake.1023.fifo");
 }
 
-static void test_record_goes_through(void **state)
+static void test_record_goes_through(void **)
 {
-    (void)state;
     struct verdict_record v = {.ticket = 5, .worker_generation = 6, .verdict = ACK_REJECTED}, got;
     assert_int_equal(fifo_open_writer(path), -1); /* no FIFO */
     int in = reader();
@@ -81,9 +77,8 @@ static void test_record_goes_through(void **state)
     assert_int_equal(fifo_open_writer(path), -1); /* nobody reads */
 }
 
-static void test_full_then_room(void **state)
+static void test_full_then_room(void **)
 {
-    (void)state;
     char record[PIPE_BUF];
     memset(record, 'r', sizeof record);
     int in = reader(), out = fifo_open_writer(path);
@@ -100,9 +95,8 @@ static void test_full_then_room(void **state)
     (void)close(out);
 }
 
-static void test_reader_gone_and_back(void **state)
+static void test_reader_gone_and_back(void **)
 {
-    (void)state;
     char c = 'a';
     int in = reader(), out = fifo_open_writer(path);
     assert_int_equal(fifo_write(out, &c, 1), FIFO_DONE);
@@ -117,9 +111,8 @@ static void test_reader_gone_and_back(void **state)
     (void)close(out);
 }
 
-static void test_reader_killed(void **state)
+static void test_reader_killed(void **)
 {
-    (void)state;
     int up[2];
     char c;
     assert_int_equal(pipe(up), 0);
@@ -140,9 +133,8 @@ static void test_reader_killed(void **state)
     (void)close(up[1]);
 }
 
-static void test_other_files_are_refused(void **state)
+static void test_other_files_are_refused(void **)
 {
-    (void)state;
     int fd = open(path, O_CREAT | O_WRONLY, 0600);
     assert_true(fd >= 0);
     (void)close(fd);
@@ -158,9 +150,8 @@ static void test_other_files_are_refused(void **state)
 }
 
 /* Records of several writers at once, of different lengths, are never mixed. */
-static void test_writes_are_atomic(void **state)
+static void test_writes_are_atomic(void **)
 {
-    (void)state;
     enum { WRITERS = 4, RECORDS = 3000 };
     int in = reader();
     pid_t pids[WRITERS];
@@ -208,18 +199,16 @@ static void test_writes_are_atomic(void **state)
     (void)close(in);
 }
 
-static void test_records_keep_their_released_sizes(void **state)
+static void test_records_keep_their_released_sizes(void **)
 {
-    (void)state;
     assert_int_equal(sizeof(struct timer_record), 8);
     assert_int_equal(sizeof(struct wake_record), 24);
     assert_int_equal(sizeof(struct verdict_record), 24);
     assert_int_equal(sizeof(struct ack_record), 96);
 }
 
-static void test_timer_record_is_never_early(void **state)
+static void test_timer_record_is_never_early(void **)
 {
-    (void)state;
     for (uint64_t due_ms = 1000; due_ms < 1002; due_ms++) {
         for (int paced = 0; paced < 2; paced++) {
             struct timer_record record = timer_record_of(due_ms, paced == 1);

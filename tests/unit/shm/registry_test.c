@@ -25,10 +25,9 @@ static struct settings settings;
 static struct shm *shm;
 static const struct slice GROUP = {"billing", 7};
 
-static int set_up(void **state)
+static int set_up(void **)
 {
     struct err err;
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-registry-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
@@ -39,11 +38,10 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     struct err err;
     char path[128];
-    (void)state;
     shm_detach(shm);
     assert_true(shm_remove(&settings, &err));
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);
@@ -114,9 +112,8 @@ static struct registry_stats stats(void)
     return s;
 }
 
-static void test_hit_needs_key_lease_and_set(void **state)
+static void test_hit_needs_key_lease_and_set(void **)
 {
-    (void)state;
     put(1, 9);
     assert_false(take(2, GROUP, 9, 9));
     assert_false(take(1, SLICE_LITERAL("billinG"), 9, 9));
@@ -132,17 +129,15 @@ static void test_hit_needs_key_lease_and_set(void **state)
     assert_int_equal(s.inserts, 1);
 }
 
-static void test_ends_by_hit(void **state)
+static void test_ends_by_hit(void **)
 {
-    (void)state;
     put(1, 9);
     assert_true(take(1, GROUP, 9, 9));
     assert_false(take(1, GROUP, 9, 9));
 }
 
-static void test_ends_by_drop(void **state)
+static void test_ends_by_drop(void **)
 {
-    (void)state;
     struct uuid nine = uuid_number(9), eight = uuid_number(8);
     put(1, 9);
     drop(1, GROUP, &eight); /* another lease's outcome leaves it alone */
@@ -157,9 +152,8 @@ static void test_ends_by_drop(void **state)
     assert_false(take(1, GROUP, 9, 9));
 }
 
-static void test_ends_by_replacement(void **state)
+static void test_ends_by_replacement(void **)
 {
-    (void)state;
     put(1, 9);
     put(1, 10);
     assert_int_equal(stats().entries, 1);
@@ -175,9 +169,8 @@ static void put_expired(uint64_t p)
     registry_put(shm, &id, GROUP, &batch, (struct slice){0});
 }
 
-static void test_ends_by_expiry(void **state)
+static void test_ends_by_expiry(void **)
 {
-    (void)state;
     put_expired(1);
     assert_int_equal(stats().entries, 1);
     assert_false(take(1, GROUP, 1, 1));
@@ -187,9 +180,8 @@ static void test_ends_by_expiry(void **state)
 
 /* A sweep removes the expired ones of a shard and no others; it comes five seconds after the last.
  */
-static void test_sweep_on_insert(void **state)
+static void test_sweep_on_insert(void **)
 {
-    (void)state;
     enum { COUNT = 2000 };
     for (uint64_t i = 0; i < COUNT; i++)
         put(i, i); /* also lets every shard sweep now, so that none does in the next loop */
@@ -209,9 +201,8 @@ static void test_sweep_on_insert(void **state)
         assert_true(take(i, GROUP, i, i));
 }
 
-static void test_ends_by_eviction(void **state)
+static void test_ends_by_eviction(void **)
 {
-    (void)state;
     uint64_t capacity = stats().capacity, count = capacity * 3, found = 0, newest = 0;
     assert_in_range(capacity, 64 * 100, 64 * 200);
     for (uint64_t i = 0; i < count; i++)
@@ -235,9 +226,8 @@ static void test_ends_by_eviction(void **state)
 }
 
 /* CLOCK: an entry that was asked for outlives its neighbours by one round. */
-static void test_eviction_spares_what_was_asked_for(void **state)
+static void test_eviction_spares_what_was_asked_for(void **)
 {
-    (void)state;
     uint64_t capacity = stats().capacity;
     put(7, 7);
     assert_false(take(7, GROUP, 7, 1)); /* a partial ack asks for it */
@@ -248,9 +238,8 @@ static void test_eviction_spares_what_was_asked_for(void **state)
 }
 
 /* A process is killed while it holds a shard's lock: that shard is emptied, the others go on. */
-static void test_ends_with_its_shard(void **state)
+static void test_ends_with_its_shard(void **)
 {
-    (void)state;
     skip_without_robust_list();
     enum { COUNT = 1000 };
     for (uint64_t i = 0; i < COUNT; i++)
@@ -311,9 +300,8 @@ static void crowd(uint64_t seed)
     }
 }
 
-static void test_several_processes(void **state)
+static void test_several_processes(void **)
 {
-    (void)state;
     pid_t pids[CROWD];
     for (uint64_t i = 0; i < CROWD; i++) {
         pids[i] = fork();
@@ -342,9 +330,8 @@ static void *crowd_thread(void *seed)
 }
 
 /* The same with threads, for the thread sanitizer. */
-static void test_several_threads(void **state)
+static void test_several_threads(void **)
 {
-    (void)state;
     pthread_t threads[CROWD];
     uint64_t seeds[CROWD] = {11, 22, 33, 44};
     for (size_t i = 0; i < CROWD; i++)
@@ -357,9 +344,8 @@ static void test_several_threads(void **state)
 }
 
 /* Processes killed at random while they work: the rest never hangs and never sees a torn entry. */
-static void test_killed_while_working(void **state)
+static void test_killed_while_working(void **)
 {
-    (void)state;
     skip_without_robust_list();
     for (uint64_t round = 0; round < 60; round++) {
         pid_t pid = fork();
@@ -408,9 +394,8 @@ static int64_t take_part(uint64_t p, uint64_t lease, uint32_t before, uint32_t c
     return part.upto;
 }
 
-static void test_parts_in_order(void **state)
+static void test_parts_in_order(void **)
 {
-    (void)state;
     put_hashes(1, 5); /* offsets 46 to 50 */
     assert_int_equal(take_part(1, 5, 1, 1), -1);
     assert_int_equal(take_part(1, 6, 0, 1), -1);
@@ -424,9 +409,8 @@ static void test_parts_in_order(void **state)
 }
 
 /* Other batches write the same hashes to the same places, which must not count. */
-static void test_overwritten_hashes(void **state)
+static void test_overwritten_hashes(void **)
 {
-    (void)state;
     put_hashes(0, 4);
     for (uint64_t round = 0; round < 20; round++)
         for (uint64_t p = 1; p < 1000; p++)

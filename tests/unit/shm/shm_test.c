@@ -27,9 +27,8 @@ static char run_dir[64];
 static struct settings settings;
 static struct err err;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-shm-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
@@ -40,9 +39,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     char path[128];
     assert_true(shm_remove(&settings, &err));
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);
@@ -78,9 +76,8 @@ static int open_segment(int flags)
     return fd;
 }
 
-static void test_two_views_of_one_memory(void **state)
+static void test_two_views_of_one_memory(void **)
 {
-    (void)state;
     struct shm *a = attach(), *b = attach();
     assert_ptr_not_equal(a->header, b->header);
     a->slots->next_generation = 77;
@@ -100,9 +97,8 @@ static void test_two_views_of_one_memory(void **state)
     assert_true(shm_remove(&settings, &err)); /* nothing there any more: fine */
 }
 
-static void test_name_follows_the_real_path(void **state)
+static void test_name_follows_the_real_path(void **)
 {
-    (void)state;
     char plain[SHM_NAME_SIZE], by_link[SHM_NAME_SIZE], other[SHM_NAME_SIZE], link[128];
     assert_true(shm_name(&settings, plain, &err));
     (void)snprintf(link, sizeof link, "%s.link", run_dir);
@@ -117,9 +113,8 @@ static void test_name_follows_the_real_path(void **state)
     assert_string_not_equal(plain, other);
 }
 
-static void test_missing_run_dir_is_named(void **state)
+static void test_missing_run_dir_is_named(void **)
 {
-    (void)state;
     struct shm *shm;
     settings.run_dir = "/nonexistent/queen";
     assert_false(shm_attach(&settings, &shm, &err));
@@ -127,9 +122,8 @@ static void test_missing_run_dir_is_named(void **state)
     settings.run_dir = run_dir;
 }
 
-static void test_other_geometry_is_refused(void **state)
+static void test_other_geometry_is_refused(void **)
 {
-    (void)state;
     struct shm *shm = attach();
     settings.ack_registry_mb = 2;
     refused("QUEEN_ACK_REGISTRY_MB 1, this process has 2");
@@ -161,9 +155,8 @@ static void test_other_geometry_is_refused(void **state)
     shm_detach(shm);
 }
 
-static void test_unused_segment_of_another_layout_is_replaced(void **state)
+static void test_unused_segment_of_another_layout_is_replaced(void **)
 {
-    (void)state;
     struct shm *old = attach();
     old->header->geometry.layout_version--;
     shm_detach(old);
@@ -184,9 +177,8 @@ static void test_unused_segment_of_another_layout_is_replaced(void **state)
     shm_detach(shm);
 }
 
-static void test_half_made_segment_is_made_anew(void **state)
+static void test_half_made_segment_is_made_anew(void **)
 {
-    (void)state;
     int fd = open_segment(O_RDWR | O_CREAT | O_EXCL); /* died right after shm_open */
     (void)close(fd);
     shm_detach(attach());
@@ -201,9 +193,8 @@ static void test_half_made_segment_is_made_anew(void **state)
 }
 
 /* Real makers, killed at ever later moments: the next process always gets a whole segment. */
-static void test_maker_killed_anywhere(void **state)
+static void test_maker_killed_anywhere(void **)
 {
-    (void)state;
     for (useconds_t delay = 0; delay < 1500; delay += 15) {
         pid_t pid = fork();
         if (pid == 0) {
@@ -221,9 +212,8 @@ static void test_maker_killed_anywhere(void **state)
     }
 }
 
-static void test_many_start_together(void **state)
+static void test_many_start_together(void **)
 {
-    (void)state;
     enum { COUNT = 16 };
     pid_t pids[COUNT];
     int gate[2];
@@ -257,9 +247,8 @@ static void test_many_start_together(void **state)
 }
 
 /* The lock file is what serialises: who holds it keeps everybody else out. */
-static void test_guard_is_waited_for(void **state)
+static void test_guard_is_waited_for(void **)
 {
-    (void)state;
     char path[128];
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);
     int fd = open(path, O_RDWR | O_CREAT, 0600);
@@ -288,9 +277,8 @@ static void test_guard_is_waited_for(void **state)
     (void)close(out[1]);
 }
 
-static void test_lock_of_a_killed_holder(void **state)
+static void test_lock_of_a_killed_holder(void **)
 {
-    (void)state;
     skip_without_robust_list();
     struct shm *shm = attach();
     pthread_mutex_t *lock = &shm->slots->lock;

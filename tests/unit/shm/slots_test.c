@@ -29,9 +29,8 @@ static struct settings settings;
 static struct shm *shm;
 static struct err err;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     (void)strcpy(run_dir, "/tmp/queen-slots-test-XXXXXX");
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
@@ -42,10 +41,9 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     char path[128];
-    (void)state;
     shm_detach(shm);
     assert_true(shm_remove(&settings, &err));
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);
@@ -109,9 +107,8 @@ static void work_count(void *kind)
     slot_count(&s.counters->pop_parked, 3);
 }
 
-static void test_claim_and_release(void **state)
+static void test_claim_and_release(void **)
 {
-    (void)state;
     struct slot a = claim(SLOT_WORKER), b = claim(SLOT_WORKER);
     assert_int_equal(a.index, 0);
     assert_int_equal(b.index, 1);
@@ -146,9 +143,8 @@ static void test_claim_and_release(void **state)
     assert_false(slot_read(shm, WORKERS + 2, &beyond));
 }
 
-static void test_full_and_single_kinds(void **state)
+static void test_full_and_single_kinds(void **)
 {
-    (void)state;
     struct slot s;
     for (int i = 0; i < WORKERS; i++)
         (void)claim(SLOT_WORKER);
@@ -168,9 +164,8 @@ static void test_full_and_single_kinds(void **state)
     flusher = claim(SLOT_FLUSHER);
 }
 
-static void test_heartbeat(void **state)
+static void test_heartbeat(void **)
 {
-    (void)state;
     struct slot s = claim(SLOT_WORKER);
     atomic_store(&slot_cell(shm, 0)->heartbeat_ms, 0);
     assert_true(info(0).heartbeat_age_ms > 0);
@@ -180,9 +175,8 @@ static void test_heartbeat(void **state)
     assert_true(atomic_load(&slot_cell(shm, 0)->heartbeat_ms) > 0);
 }
 
-static void test_killed_owner_is_reclaimed_once(void **state)
+static void test_killed_owner_is_reclaimed_once(void **)
 {
-    (void)state;
     enum slot_kind kind = SLOT_FLUSHER;
     pid_t pid = child(work_count, &kind);
     struct slot_info before = info(WORKERS);
@@ -208,9 +202,8 @@ static void test_killed_owner_is_reclaimed_once(void **state)
     assert_int_equal(sum().requests, 101);
 }
 
-static void test_reused_pid_is_dead(void **state)
+static void test_reused_pid_is_dead(void **)
 {
-    (void)state;
     (void)claim(SLOT_WORKER);
     assert_true(process_alive(getpid(), process_start_time()));
     assert_false(process_alive(getpid(), process_start_time() + 1));
@@ -220,18 +213,16 @@ static void test_reused_pid_is_dead(void **state)
     assert_int_equal(info(0).kind, SLOT_FREE);
 }
 
-static void work_hold_lock(void *arg)
+static void work_hold_lock(void *)
 {
-    (void)arg;
     struct slot s = claim(SLOT_WORKER);
     slot_count(&s.counters->requests, 50);
     if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
         abort();
 }
 
-static void test_killed_while_holding_the_lock(void **state)
+static void test_killed_while_holding_the_lock(void **)
 {
-    (void)state;
     skip_without_robust_list();
     kill_child(child(work_hold_lock, NULL));
     assert_int_equal(sum().requests, 50);
@@ -242,9 +233,8 @@ static void test_killed_while_holding_the_lock(void **state)
 }
 
 /* Dies in the fold of slot 0, before its deciding store: the other copy is half-written. */
-static void work_die_before_the_store(void *arg)
+static void work_die_before_the_store(void *)
 {
-    (void)arg;
     if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
         abort();
     uint32_t valid = atomic_load(&shm->slots->fold) & 1u;
@@ -252,9 +242,8 @@ static void work_die_before_the_store(void *arg)
 }
 
 /* Dies in the fold of slot 0, after its deciding store: the slot is not cleared yet. */
-static void work_die_after_the_store(void *arg)
+static void work_die_after_the_store(void *)
 {
-    (void)arg;
     if (shm_lock(&shm->slots->lock) != SHM_LOCKED)
         abort();
     uint32_t valid = atomic_load(&shm->slots->fold) & 1u;
@@ -266,9 +255,8 @@ static void work_die_after_the_store(void *arg)
     atomic_store(&slot_cell(shm, 0)->counters.requests, 0);
 }
 
-static void test_killed_in_the_fold(void **state)
+static void test_killed_in_the_fold(void **)
 {
-    (void)state;
     skip_without_robust_list();
     enum slot_kind kind = SLOT_WORKER;
     for (unsigned round = 1; round <= 3; round++) {
@@ -288,9 +276,8 @@ static void test_killed_in_the_fold(void **state)
 /* Workers that count, come and go and are killed at any moment, while others sum: the sum never
  * runs backwards, and differs from what the workers themselves say by the one step a kill
  * interrupts. */
-static void test_counters_under_kills(void **state)
+static void test_counters_under_kills(void **)
 {
-    (void)state;
     skip_without_robust_list();
     _Atomic uint64_t *truth =
         mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -329,9 +316,8 @@ static void test_counters_under_kills(void **state)
     (void)munmap(truth, 4096);
 }
 
-static void *thread_run(void *arg)
+static void *thread_run(void *)
 {
-    (void)arg;
     for (int i = 0; i < 300; i++) {
         struct slot s = claim(SLOT_WORKER);
         slot_count(&s.counters->requests, 1);
@@ -344,9 +330,8 @@ static void *thread_run(void *arg)
     return NULL;
 }
 
-static void test_several_threads(void **state)
+static void test_several_threads(void **)
 {
-    (void)state;
     pthread_t threads[WORKERS];
     for (size_t i = 0; i < WORKERS; i++)
         assert_int_equal(pthread_create(&threads[i], NULL, thread_run, NULL), 0);

@@ -20,9 +20,8 @@ static struct settings settings;
 static struct shm *shm;
 static struct err err;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     assert_non_null(mkdtemp(run_dir));
     assert_true(settings_load(&settings, &err));
     settings.run_dir = run_dir;
@@ -31,10 +30,9 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
     char path[128];
-    (void)state;
     shm_detach(shm);
     assert_true(shm_remove(&settings, &err));
     (void)snprintf(path, sizeof path, "%s/shm.lock", run_dir);
@@ -50,9 +48,8 @@ static int taken(uint64_t tenant, uint64_t per_second, uint64_t now_us)
     return n;
 }
 
-static void the_rate_allows_a_burst_of_one_second(void **state)
+static void the_rate_allows_a_burst_of_one_second(void **)
 {
-    (void)state;
     assert_int_equal(taken(1, 30, SECOND_US), 30);
     assert_int_equal(taken(1 + TENANT_BUCKETS, 30, SECOND_US), 30);
     assert_int_equal(taken(1, 30, SECOND_US + SECOND_US / 10), 3);
@@ -60,20 +57,18 @@ static void the_rate_allows_a_burst_of_one_second(void **state)
     assert_int_equal(taken(2, 1, SECOND_US), 1);
 }
 
-static void a_full_bucket_refuses_until_a_tenant_is_idle(void **state)
+static void a_full_bucket_refuses_until_a_tenant_is_idle(void **)
 {
     uint64_t now = (uint64_t)100 * SECOND_US, last = 3 + (uint64_t)TENANT_CELLS * TENANT_BUCKETS;
-    (void)state;
     for (uint64_t tenant = 3; tenant < last; tenant += TENANT_BUCKETS)
         assert_true(tenant_take_request(shm, tenant, 10, now));
     assert_int_equal(taken(last, 10, now), 0);
     assert_int_equal(taken(last, 10, now + SECOND_US / 10), 10);
 }
 
-static void polls_add_up_over_workers_and_end_with_them(void **state)
+static void polls_add_up_over_workers_and_end_with_them(void **)
 {
     struct slot a, b;
-    (void)state;
     assert_true(slot_claim(shm, SLOT_WORKER, &a, &err));
     assert_true(slot_claim(shm, SLOT_WORKER, &b, &err));
     assert_true(tenant_add_poll(&a, 4, 3));

@@ -19,17 +19,15 @@ static struct slot slot_number(uint32_t index)
     return (struct slot){.shm = &shm, .index = index};
 }
 
-static int clear(void **state)
+static int clear(void **)
 {
-    (void)state;
     memset(cells, 0, sizeof cells);
     return 0;
 }
 
-static void one_has_it_and_the_next_is_told(void **state)
+static void one_has_it_and_the_next_is_told(void **)
 {
     struct slot a = slot_number(0), b = slot_number(1), c = slot_number(65);
-    (void)state;
     assert_true(turn_begin(&shm, 7, &a));
     assert_true(turn_begin(&shm, 7, &a));
     assert_true(turn_begin(&shm, 8, &b));
@@ -43,20 +41,18 @@ static void one_has_it_and_the_next_is_told(void **state)
     assert_int_equal(turn_end(&shm, 7, &a), 1u << 1); /* slots 1, 65, ... share a bit */
 }
 
-static void nobody_waits_nobody_is_told(void **state)
+static void nobody_waits_nobody_is_told(void **)
 {
     struct slot a = slot_number(3);
-    (void)state;
     assert_true(turn_begin(&shm, 1, &a));
     assert_int_equal(turn_end(&shm, 1, &a), 0);
     assert_int_equal(turn_end(&shm, 1, &a), 0);
     assert_int_equal(cells[1].waiting, 0);
 }
 
-static void a_turn_is_taken_over(void **state)
+static void a_turn_is_taken_over(void **)
 {
     struct slot dead = slot_number(0), next = slot_number(1);
-    (void)state;
     assert_true(turn_begin(&shm, 5, &dead));
     assert_false(turn_begin(&shm, 5, &next));
     turn_seize(&shm, 5, &next);
@@ -94,10 +90,9 @@ static void *take_turns(void *number)
     return NULL;
 }
 
-static void nobody_is_forgotten(void **state)
+static void nobody_is_forgotten(void **)
 {
     pthread_t threads[THREADS];
-    (void)state;
     for (uintptr_t t = 0; t < THREADS; t++)
         assert_int_equal(pthread_create(&threads[t], NULL, take_turns, (void *)t), 0);
     for (int t = 0; t < THREADS; t++)

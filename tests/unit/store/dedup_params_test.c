@@ -22,9 +22,8 @@ static int64_t element(const struct pg_params *p, int param, size_t i, size_t si
     return (int64_t)v;
 }
 
-static void vouches(void **state)
+static void vouches(void **)
 {
-    (void)state;
     struct pg_params p = {0};
     const struct store_segment segments[] = {{.vouch = {.from = 3,
                                                         .upto = 9,
@@ -42,9 +41,8 @@ static void vouches(void **state)
     pg_params_free(&p);
 }
 
-static void suspects(void **state)
+static void suspects(void **)
 {
-    (void)state;
     struct pg_params p = {0};
     struct dedup_suspect at[] = {{1, 0, 2, INT64_C(1) << 40}, {2, 7, 1, 5}};
     dedup_put_suspects(&(struct dedup_suspects){.at = at, .count = 2}, &p);
@@ -73,9 +71,8 @@ static PGresult *news_row(const char *const values[DEDUP_NEWS_COLUMNS], const in
     return r;
 }
 
-static void news(void **state)
+static void news(void **)
 {
-    (void)state;
     static const int lengths[] = {16, 8, 8, 1, 32, 8, 1};
     const char *values[] = {"0123456789abcdef",
                             "\0\0\0\0\0\0\0\7",

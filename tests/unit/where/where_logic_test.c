@@ -1,7 +1,7 @@
 /* Conditions with or, not, parentheses, contains and arrays. */
 #include "where_fixture.h"
 
-static void writes_one_text_form(void **state)
+static void writes_one_text_form(void **)
 {
     static const char *const cases[][2] = {
         {"data=1 OR data=2 and data=3", "data = 1 or (data = 2 and data = 3)"},
@@ -28,7 +28,6 @@ static void writes_one_text_form(void **state)
         {"[{\"not\":false,\"or\":[],\"Field\":\"data\",\"op\":\"exists\"}]", "data exists"},
     };
     struct arena arena = {0};
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         for (size_t form = 0; form < 2; form++) {
             struct where where = parse_valid(cases[i][form], &arena);
@@ -38,7 +37,7 @@ static void writes_one_text_form(void **state)
     arena_free(&arena);
 }
 
-static void decides_as_the_manual_says(void **state)
+static void decides_as_the_manual_says(void **)
 {
     static const struct {
         const char *where, *data;
@@ -76,7 +75,6 @@ static void decides_as_the_manual_says(void **state)
         {"data in (1, [1])", "[1]", true},
     };
     struct arena arena = {0};
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         char *data = exact_copy(cases[i].data);
         struct where where = parse_valid(cases[i].where, &arena);
@@ -88,7 +86,7 @@ static void decides_as_the_manual_says(void **state)
     arena_free(&arena);
 }
 
-static void names_the_place_and_cause(void **state)
+static void names_the_place_and_cause(void **)
 {
     static const char *const cases[][2] = {
         {"()", "at character 2: expected a field"},
@@ -111,7 +109,6 @@ static void names_the_place_and_cause(void **state)
         {"[{\"or\":[[\"data\",\"exists\"],{\"not\":5}]}]", "at index 0: or[1]: not: expected {"},
         {"[{\"field\":\"data\",\"op\":\"exists\",\"not\":true}]", "at index 0: not is not supp"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         assert_refused(cases[i][0], cases[i][1]);
 }
@@ -137,7 +134,7 @@ static const char *nested(const struct nesting *nesting, size_t times, struct ar
     return result;
 }
 
-static void accepts_each_limit_and_no_more(void **state)
+static void accepts_each_limit_and_no_more(void **)
 {
     static const char *const deep = "the limit is 32 levels", *const many = "the limit is 16 cond";
     const struct nesting cases[] = {
@@ -153,7 +150,6 @@ static void accepts_each_limit_and_no_more(void **state)
     };
     struct arena arena = {0};
     struct err err;
-    (void)state;
     for (const struct nesting *nesting = cases; nesting < cases + COUNT(cases); nesting++) {
         struct where where = parse_valid(nested(nesting, nesting->most, &arena), &arena);
         parse_valid(written(&where, &arena), &arena);

@@ -33,7 +33,7 @@ static void assert_cases(const struct match_case *cases, size_t count)
     }
 }
 
-static void finds_fields(void **state)
+static void finds_fields(void **)
 {
     static const struct match_case cases[] = {
         {"", "", true},
@@ -63,11 +63,10 @@ static void finds_fields(void **state)
         {"data.a.b exists", "{\"a\":{\"b\":1},\"a\":{}}", false},
         {"data.\xef\xbf\xbd exists", "{\"\\ud800\":1}", false},
     };
-    (void)state;
     assert_cases(cases, COUNT(cases));
 }
 
-static void applies_operators(void **state)
+static void applies_operators(void **)
 {
     static const struct match_case cases[] = {
         {"data = 5", "5.0", true},
@@ -106,11 +105,10 @@ static void applies_operators(void **state)
         {"data.a in (null)", "{}", false},
         {"data.a !prefix 'a'", "{}", false},
     };
-    (void)state;
     assert_cases(cases, COUNT(cases));
 }
 
-static void compares_numbers_exactly(void **state)
+static void compares_numbers_exactly(void **)
 {
     /* Ascending. The numbers of one row are equal. */
     static const char *const rows[][4] = {
@@ -137,7 +135,6 @@ static void compares_numbers_exactly(void **state)
         {"1e100000000000000000000000"},
     };
     enum { WIDTH = COUNT(rows[0]), CELLS = COUNT(rows) * WIDTH };
-    (void)state;
     for (size_t i = 0; i < CELLS; i++) {
         for (size_t j = 0; j < CELLS; j++) {
             const char *a = rows[i / WIDTH][i % WIDTH], *b = rows[j / WIDTH][j % WIDTH];
@@ -150,18 +147,17 @@ static void compares_numbers_exactly(void **state)
     }
 }
 
-static void allocates_nothing_without_escapes(void **state)
+static void allocates_nothing_without_escapes(void **)
 {
     struct arena arena = {0}, scratch = {0};
     struct where where = parse_valid("data.a.0 in (1, 2.0) and data.b prefix 'x'", &arena);
     struct where_message message = {.data = slice_of("{\"a\":[2],\"b\":\"xy\",\"c\":\"\\n\"}")};
-    (void)state;
     assert_true(where_holds(&where, &message, &scratch));
     assert_int_equal(scratch.bytes, 0);
     arena_free(&arena);
 }
 
-static void names_partitions(void **state)
+static void names_partitions(void **)
 {
     static const char *const cases[][2] = {
         {"[\"caf\\u00e9\"]", "café"},
@@ -190,7 +186,6 @@ static void names_partitions(void **state)
     };
     struct arena arena = {0};
     struct field field;
-    (void)state;
     assert_true(field_parse(slice_of("data.0"), &arena, &field, NULL));
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct where_message message = message_with(slice_of(cases[i][0]));
@@ -202,12 +197,11 @@ static void names_partitions(void **state)
     arena_free(&arena);
 }
 
-static void only_a_path_or_header_can_partition(void **state)
+static void only_a_path_or_header_can_partition(void **)
 {
     static const char *const fields[] = {"data.a", "headers.a", "data", "queue", "transactionId"};
     struct arena arena = {0};
     struct field field;
-    (void)state;
     for (size_t i = 0; i < COUNT(fields); i++) {
         assert_true(field_parse(slice_of(fields[i]), &arena, &field, NULL));
         assert_int_equal(field_can_partition(&field), i < 2);

@@ -3,7 +3,7 @@
 
 #include "wire/json_write.h"
 
-static void writes_one_text_form(void **state)
+static void writes_one_text_form(void **)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -34,7 +34,6 @@ static void writes_one_text_form(void **state)
          "data.'a b'.'it''s'.'x>1'.größe = 'a\nb\\\\'"},
     };
     struct arena arena = {0};
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         for (size_t form = 0; form < 2; form++) {
             struct where where = parse_valid(cases[i][form], &arena);
@@ -44,7 +43,7 @@ static void writes_one_text_form(void **state)
     arena_free(&arena);
 }
 
-static void names_the_place_and_cause_in_text(void **state)
+static void names_the_place_and_cause_in_text(void **)
 {
     static const char *const cases[][2] = {
         {"amount > 5", "at character 1: expected a field"},
@@ -80,12 +79,11 @@ static void names_the_place_and_cause_in_text(void **state)
         {"data >= true", "at character 9: >= needs a string or a number, found boolean"},
         {"headers.n = 5", "at character 13: a value for headers must be a string in quotes"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         assert_refused(cases[i][0], cases[i][1]);
 }
 
-static void names_the_place_and_cause_in_a_list(void **state)
+static void names_the_place_and_cause_in_a_list(void **)
 {
     static const char *const cases[][2] = {
         {"{}", "field must be a string, found nothing"},
@@ -105,12 +103,11 @@ static void names_the_place_and_cause_in_a_list(void **state)
         {"[[\"data\",\"=\",\"\\udc00\"]]", "at index 0: a lone surrogate"},
         {"[[\"data.\\ud800\",\"exists\"]]", "at index 0: a lone surrogate"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         assert_refused(cases[i][0], cases[i][1]);
 }
 
-static void accepts_each_limit_and_no_more(void **state)
+static void accepts_each_limit_and_no_more(void **)
 {
     static const struct {
         const char *head, *repeated, *tail;
@@ -127,7 +124,6 @@ static void accepts_each_limit_and_no_more(void **state)
         {"[[\"data\",\"=\",\"", "'", "\"]]", 8187, "the conditions have 16385 bytes"},
     };
     struct arena arena = {0};
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct buf text = {0};
         buf_printf(&text, "%s", cases[i].head);
@@ -162,9 +158,8 @@ static const char *random_json_string(const char *start, unsigned *seed, struct 
     return result;
 }
 
-static void written_text_keeps_random_keys_and_strings(void **state)
+static void written_text_keeps_random_keys_and_strings(void **)
 {
-    (void)state;
     for (unsigned round = 0; round < 5000; round++) {
         struct arena arena = {0};
         struct buf list = {0}, data = {0};

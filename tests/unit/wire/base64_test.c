@@ -17,9 +17,8 @@ static const struct {
                {"fooba", "Zm9vYmE="},
                {"foobar", "Zm9vYmFy"}};
 
-static void vectors_of_the_rfc(void **state)
+static void vectors_of_the_rfc(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof vectors / sizeof *vectors; i++) {
         struct buf text = {0}, plain = {0};
         base64_encode(slice_of(vectors[i].plain), &text);
@@ -31,9 +30,8 @@ static void vectors_of_the_rfc(void **state)
     }
 }
 
-static void what_is_not_base64_is_refused(void **state)
+static void what_is_not_base64_is_refused(void **)
 {
-    (void)state;
     static const char *const bad[] = {
         "Z",     "Zg",   "Zg=",  "Zg===",      "====", "=Zg=", "Zg==Zg==", "Zm9v\n",
         "Zm 9v", "Zm-v", "Zm_v", "Z\xc3\xa9=", "Zh==", "Zm9=", "Z==="};
@@ -47,9 +45,8 @@ static void what_is_not_base64_is_refused(void **state)
     }
 }
 
-static void every_byte_survives(void **state)
+static void every_byte_survives(void **)
 {
-    (void)state;
     unsigned char bytes[256];
     for (size_t i = 0; i < sizeof bytes; i++)
         bytes[i] = (unsigned char)i;

@@ -8,11 +8,10 @@
 
 #include <cmocka.h>
 
-static void decodes(void **state)
+static void decodes(void **)
 {
     uint8_t out[8] = {0};
     const uint8_t want[8] = {0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd, 0xef};
-    (void)state;
     assert_true(hex_decode(SLICE_LITERAL("0123456789abcdef"), out));
     assert_memory_equal(out, want, sizeof want);
     assert_true(hex_decode(SLICE_LITERAL("0123456789ABCDEF"), out));
@@ -20,10 +19,9 @@ static void decodes(void **state)
     assert_true(hex_decode((struct slice){NULL, 0}, out));
 }
 
-static void refuses(void **state)
+static void refuses(void **)
 {
     uint8_t out[8];
-    (void)state;
     assert_false(hex_decode(SLICE_LITERAL("0"), out));
     assert_false(hex_decode(SLICE_LITERAL("012"), out));
     assert_false(hex_decode(SLICE_LITERAL("0g"), out));

@@ -193,10 +193,9 @@ static void decode_all(struct json_value v)
     arena_free(&arena);
 }
 
-static void generated_documents_walk_back(void **state)
+static void generated_documents_walk_back(void **)
 {
     struct buf text = {0};
-    (void)state;
     for (long round = rounds(3000); round > 0; round--) {
         buf_clear(&text);
         put_space(&text);
@@ -238,11 +237,10 @@ static size_t mutate(char *text, size_t n)
     return n;
 }
 
-static void mutated_documents_are_never_read_outside(void **state)
+static void mutated_documents_are_never_read_outside(void **)
 {
     struct buf text = {0};
     long valid = 0, refused = 0;
-    (void)state;
     for (long round = rounds(30000); round > 0; round--) {
         buf_clear(&text);
         put_value(&text, 1 + random_below(4));
@@ -270,10 +268,9 @@ static void mutated_documents_are_never_read_outside(void **state)
 }
 
 /* Any bytes become a valid string, and valid UTF-8 comes back unchanged. */
-static void written_strings_read_back(void **state)
+static void written_strings_read_back(void **)
 {
     struct buf out = {0};
-    (void)state;
     for (long round = rounds(20000); round > 0; round--) {
         char bytes[40];
         size_t n = random_below(sizeof bytes + 1);

@@ -49,7 +49,7 @@ static void assert_raw(struct json_value v, const char *expected)
         fail_msg("found %.*s, expected %s", SLICE_ARGS(v.raw), expected);
 }
 
-static void valid_texts(void **state)
+static void valid_texts(void **)
 {
     static const char *const texts[] = {
         "0", "-0", "1", "-1.5", "1e5", "1E+5", "1e-5", "0.0", "0e0", "1e400", "-1.25E-300",
@@ -60,14 +60,13 @@ static void valid_texts(void **state)
         /* the borders of every length of UTF-8 sequence */
         "\"\xc2\x80\xdf\xbf\"", "\"\xe0\xa0\x80\xed\x9f\xbf\xee\x80\x80\xef\xbf\xbf\"",
         "\"\xf0\x90\x80\x80\xf4\x8f\xbf\xbf\"", "\"plain run of bytes \xc3\xa9 and another one\""};
-    (void)state;
     for (size_t i = 0; i < COUNT(texts); i++)
         if (!is_valid(slice_of(texts[i])))
             fail_msg("%s: %s", texts[i], err.text);
     assert_true(is_valid(SLICE_LITERAL("\"\\ud800\"")));
 }
 
-static void invalid_texts(void **state)
+static void invalid_texts(void **)
 {
     static const char *const texts[] = {
         "", " ", "-", "+1", "01", "-01", "00", "1.", ".5", "-.5", "1.e5", "1e", "1e+", "1E-",
@@ -85,16 +84,14 @@ static void invalid_texts(void **state)
         "\"\xf8\x88\x80\x80\x80\"", "\"\xfe\"", "\"\xff\"", "\"\xc3\x28\"", "\"\xe2\x28\xa1\"",
         "\"\xe2\x82\x28\"", "\"\xf0\x28\x8c\xbc\"", "\"\xf0\x90\x28\xbc\"", "\"\xf0\x90\x8c\x28\"",
         "\"\xc3\xa9\xc3\"", "\xc3\xa9"};
-    (void)state;
     for (size_t i = 0; i < COUNT(texts); i++)
         if (is_valid(slice_of(texts[i])))
             fail_msg("accepted: %s", texts[i]);
 }
 
-static void nul_bytes_are_refused_everywhere(void **state)
+static void nul_bytes_are_refused_everywhere(void **)
 {
     static const char text[] = "[{\"ab\": 10, \"c\":true}, \"\\n\" ]";
-    (void)state;
     for (size_t i = 0; i <= sizeof text - 1; i++) {
         char broken[sizeof text];
         memcpy(broken, text, i);
@@ -105,10 +102,9 @@ static void nul_bytes_are_refused_everywhere(void **state)
 }
 
 /* Every control byte, at every distance from the 8 byte steps of the scanner. */
-static void special_bytes_are_seen_at_every_position(void **state)
+static void special_bytes_are_seen_at_every_position(void **)
 {
     char text[40];
-    (void)state;
     for (size_t n = 1; n < 36; n++) {
         for (size_t at = 1; at <= n; at++) {
             for (unsigned c = 0; c < 256; c++) {
@@ -123,18 +119,17 @@ static void special_bytes_are_seen_at_every_position(void **state)
     }
 }
 
-static void every_truncation_is_refused(void **state)
+static void every_truncation_is_refused(void **)
 {
     static const char text[] =
         "{\"k\\u00e9y\":[1.5e+10,-0,true,false,null,\"\\ud83d\\ude00 \xf0\x9f\x98"
         "\x80 \xe2\x82\xac \xc3\xa9\",{\"a\":[[],{}]}],\"z\":\"plain text here\"}";
-    (void)state;
     assert_true(is_valid(SLICE_LITERAL(text)));
     for (size_t n = 0; n < sizeof text - 1; n++)
         assert_false(is_valid((struct slice){text, n}));
 }
 
-static void errors_say_what_and_where(void **state)
+static void errors_say_what_and_where(void **)
 {
     static const struct {
         const char *text, *error;
@@ -157,17 +152,15 @@ static void errors_say_what_and_where(void **state)
         {"\xef\xbb\xbf{}", "expected a value, found byte 0xef at line 1 column 1"},
         {"\n\n\n   [}", "expected a value, found '}' at line 4 column 5"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         assert_false(is_valid(slice_of(cases[i].text)));
         assert_string_equal(err.text, cases[i].error);
     }
 }
 
-static void nesting_has_a_limit(void **state)
+static void nesting_has_a_limit(void **)
 {
     static char text[4 * (JSON_MAX_DEPTH + 1) * 5];
-    (void)state;
     for (int object = 0; object < 2; object++) {
         for (size_t depth = JSON_MAX_DEPTH - 1; depth <= JSON_MAX_DEPTH + 1; depth++) {
             size_t n = 0;
@@ -198,14 +191,13 @@ static void nesting_has_a_limit(void **state)
     free(deep);
 }
 
-static void a_string_of_ten_mebibytes(void **state)
+static void a_string_of_ten_mebibytes(void **)
 {
     size_t n = 10u << 20;
     char *text = malloc(n);
     struct json_value v;
     struct slice decoded;
     struct arena arena = {0};
-    (void)state;
     assert_non_null(text);
     memset(text, 'a', n);
     text[0] = text[n - 1] = '"';
@@ -226,7 +218,7 @@ static void a_string_of_ten_mebibytes(void **state)
     free(text);
 }
 
-static void spans_are_the_bytes_as_sent(void **state)
+static void spans_are_the_bytes_as_sent(void **)
 {
     static const char *const expected[] = {
         "1.0",         "1e400", "\"\\u0041\"", "{\"b\" : 1, \"b\":2 }", "[ ]",
@@ -237,7 +229,6 @@ static void spans_are_the_bytes_as_sent(void **state)
     struct json_iter it = json_iterate(v);
     struct json_value e;
     size_t n = 0;
-    (void)state;
     assert_int_equal(v.type, JSON_ARRAY);
     assert_int_equal(v.raw.p[0], '[');
     assert_int_equal(v.raw.p[v.raw.n - 1], ']');
@@ -247,7 +238,7 @@ static void spans_are_the_bytes_as_sent(void **state)
     assert_false(json_next(&it, &e));
 }
 
-static void members_come_with_their_keys(void **state)
+static void members_come_with_their_keys(void **)
 {
     struct json_value v = parse("{ \"a\" : 1 ,\"b\\\"\":{ },\"\":[\"x\"] , \"d\":false}"), key,
                       value;
@@ -256,7 +247,6 @@ static void members_come_with_their_keys(void **state)
     static const enum json_kind types[] = {JSON_NUMBER, JSON_OBJECT, JSON_ARRAY, JSON_FALSE};
     struct json_iter it = json_iterate(v);
     size_t n = 0;
-    (void)state;
     for (; json_next_member(&it, &key, &value); n++) {
         assert_raw(key, keys[n]);
         assert_raw(value, values[n]);
@@ -265,22 +255,20 @@ static void members_come_with_their_keys(void **state)
     assert_int_equal(n, 4);
 }
 
-static void an_object_is_no_endless_array(void **state)
+static void an_object_is_no_endless_array(void **)
 {
     struct json_iter it = json_iterate(parse("{\"a\":{},\"b\":[1,2]}"));
     struct json_value e;
-    (void)state;
     assert_true(json_next(&it, &e));
     assert_raw(e, "\"a\"");
     assert_false(json_next(&it, &e));
 }
 
-static void empty_containers_and_scalars_have_no_elements(void **state)
+static void empty_containers_and_scalars_have_no_elements(void **)
 {
     static const char *const texts[] = {"[]", "[ \n ]",  "{}",   "{ }",
                                         "1",  "\"[1]\"", "null", "true"};
     struct json_value e, key;
-    (void)state;
     for (size_t i = 0; i < COUNT(texts); i++) {
         struct json_iter it = json_iterate(parse(texts[i]));
         assert_false(json_next(&it, &e));
@@ -288,11 +276,10 @@ static void empty_containers_and_scalars_have_no_elements(void **state)
     }
 }
 
-static void picking(void **state)
+static void picking(void **)
 {
     struct json_value a, b, missing;
     const struct json_field fields[] = {{"alpha", &a}, {"b", &b}, {"missing", &missing}};
-    (void)state;
     assert_true(json_pick(parse("{\"x\":[1],\"b\":null,\"alpha\":{\"b\":1},\"al\":2,\"alphas\":3}"),
                           fields, 3, &err));
     assert_raw(a, "{\"b\":1}");
@@ -311,11 +298,10 @@ static void picking(void **state)
     assert_int_equal(a.type, JSON_ABSENT);
 }
 
-static void picking_while_walking(void **state)
+static void picking_while_walking(void **)
 {
     struct json_value a, b, unmatched;
     const struct json_field fields[] = {{"a", &a}, {"b", &b}};
-    (void)state;
     struct json_iter it = json_iterate(
         parse("[{\"a\":{\"b\":[\"}]\"]},\"b\":[{}]} , { },{\"x\":1 ,\"b\":2 }\n, {\"a\":3},[4]]"));
     static const char *const expected[][2] = {
@@ -338,13 +324,12 @@ static void picking_while_walking(void **state)
     assert_false(json_more(&it));
 }
 
-static void picking_refuses_a_known_key_twice(void **state)
+static void picking_refuses_a_known_key_twice(void **)
 {
     static const char *const twice[] = {"{\"a\":1,\"a\":2}", "{\"a\":null,\"a\":null}",
                                         "{\"a\":1,\"b\":[],\"\\u0061\":1}"};
     struct json_value a;
     const struct json_field fields[] = {{"a", &a}};
-    (void)state;
     for (size_t i = 0; i < COUNT(twice); i++) {
         assert_false(json_pick(parse(twice[i]), fields, 1, &err));
         assert_string_equal(err.text, "duplicate field a");
@@ -355,7 +340,7 @@ static void picking_refuses_a_known_key_twice(void **state)
     assert_int_equal(a.type, JSON_ABSENT);
 }
 
-static void decoding_strings(void **state)
+static void decoding_strings(void **)
 {
     static const struct {
         const char *text;
@@ -373,7 +358,6 @@ static void decoding_strings(void **state)
     };
     struct arena arena = {0};
     struct slice out;
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         if (!json_string(parse(cases[i].text), &arena, &out, &err))
             fail_msg("%s: %s", cases[i].text, err.text);
@@ -394,7 +378,7 @@ static void decoding_strings(void **state)
     arena_free(&arena);
 }
 
-static void whole_numbers(void **state)
+static void whole_numbers(void **)
 {
     static const struct {
         const char *text;
@@ -437,7 +421,6 @@ static void whole_numbers(void **state)
                                       "true",
                                       "[5]"};
     int64_t n;
-    (void)state;
     for (size_t i = 0; i < COUNT(good); i++) {
         n = -77;
         if (!json_int64(parse(good[i].text), &n) || n != good[i].value)
@@ -448,9 +431,8 @@ static void whole_numbers(void **state)
             fail_msg("%s was taken as %lld", bad[i], (long long)n);
 }
 
-static void types_have_names(void **state)
+static void types_have_names(void **)
 {
-    (void)state;
     assert_string_equal(json_type_name(parse("null").type), "null");
     assert_string_equal(json_type_name(parse("true").type), "boolean");
     assert_string_equal(json_type_name(parse("false").type), "boolean");

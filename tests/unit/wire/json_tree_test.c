@@ -17,9 +17,8 @@ static void assert_written_as(const char *text, const char *expected)
     buf_free(&out);
 }
 
-static void text_beyond_ascii_is_kept(void **state)
+static void text_beyond_ascii_is_kept(void **)
 {
-    (void)state;
     assert_written_as("José 😀\n", "{\"name\":\"José 😀\\n\"}");
     assert_written_as("José 😀\n\xff", "{\"name\":\"José 😀\\n\xef\xbf\xbd\"}");
 }

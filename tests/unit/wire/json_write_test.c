@@ -27,9 +27,8 @@ static void assert_written(struct slice in, const char *expected)
     free(exact);
 }
 
-static void escapes(void **state)
+static void escapes(void **)
 {
-    (void)state;
     assert_written(SLICE_LITERAL(""), "\"\"");
     assert_written(SLICE_LITERAL("plain"), "\"plain\"");
     assert_written(SLICE_LITERAL("a\"b\\c/d"), "\"a\\\"b\\\\c/d\"");
@@ -40,14 +39,13 @@ static void escapes(void **state)
                    "\"\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80\\n\"");
 }
 
-static void every_ascii_byte_reads_back(void **state)
+static void every_ascii_byte_reads_back(void **)
 {
     char all[128];
     struct json_value v;
     struct slice back;
     struct arena arena = {0};
     struct err err;
-    (void)state;
     for (int i = 0; i < 128; i++)
         all[i] = (char)i;
     buf_clear(&out);
@@ -60,9 +58,8 @@ static void every_ascii_byte_reads_back(void **state)
 
 #define LOST "\xef\xbf\xbd"
 
-static void invalid_utf8_is_replaced(void **state)
+static void invalid_utf8_is_replaced(void **)
 {
-    (void)state;
     assert_written(SLICE_LITERAL("a\xff"
                                  "b"),
                    "\"a" LOST "b\"");
@@ -75,9 +72,8 @@ static void invalid_utf8_is_replaced(void **state)
     assert_written(SLICE_LITERAL("\xf0\x9f\x98\""), "\"" LOST LOST LOST "\\\"\"");
 }
 
-static void it_appends(void **state)
+static void it_appends(void **)
 {
-    (void)state;
     buf_clear(&out);
     buf_putc(&out, '[');
     json_write_string(&out, SLICE_LITERAL("a"));
@@ -88,10 +84,9 @@ static void it_appends(void **state)
     assert_true(slice_is(buf_slice(&out), "[\"a\",true,false"));
 }
 
-static void uuids_and_times(void **state)
+static void uuids_and_times(void **)
 {
     struct uuid u;
-    (void)state;
     assert_true(uuid_read(SLICE_LITERAL("0195f3c2-7b1a-7e50-9f4e-00deadbeef01"), &u));
     buf_free(&out); /* grows from nothing */
     json_write_uuid(&out, &u);

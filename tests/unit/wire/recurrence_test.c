@@ -30,9 +30,8 @@ static time_t utc(const char *text)
     return timegm(&tm);
 }
 
-static void known_times_follow_each_other(void **state)
+static void known_times_follow_each_other(void **)
 {
-    (void)state;
     static const struct {
         const char *cron, *zone, *times[4]; /* the start, then three ticks, in UTC */
     } cases[] = {
@@ -78,9 +77,8 @@ static void known_times_follow_each_other(void **state)
     time_zone_release();
 }
 
-static void errors_name_the_field(void **state)
+static void errors_name_the_field(void **)
 {
-    (void)state;
     static const char *const cases[][2] = {
         {"", "cron: expected 5"},
         {"@reboot", "cron: \"@reboot\" is not"},
@@ -121,9 +119,8 @@ static void errors_name_the_field(void **state)
     }
 }
 
-static void each_new_form_raises_the_syntax(void **state)
+static void each_new_form_raises_the_syntax(void **)
 {
-    (void)state;
     static const char *const cases[] = {"@daily",    "0 0 ? * 1",  "0 0 1 * ?",
                                         "0 0 L * *", "0 0 * * 5L", "0 0 * * 1#1,3"};
     for (size_t c = 0; c < COUNT(cases); c++)
@@ -234,9 +231,8 @@ static int compare_window(const char *zone, time_t start, const time_t *walls)
     return ticks;
 }
 
-static void random_expressions_agree_with_the_reference(void **state)
+static void random_expressions_agree_with_the_reference(void **)
 {
-    (void)state;
     /* Each window of eight days has a clock change, a leap day or a new year. */
     static const char *const windows[][2] = {
         {"Europe/Berlin", "2026-03-24 00:00"},       {"Europe/Berlin", "2026-10-20 00:00"},
@@ -264,9 +260,8 @@ static void random_expressions_agree_with_the_reference(void **state)
     }
 }
 
-static void the_latest_time_is_found_after_centuries(void **state)
+static void the_latest_time_is_found_after_centuries(void **)
 {
-    (void)state;
     struct recurrence r = open_cron("* * * * *", "Europe/Berlin");
     time_t now = utc("9000-01-01 12:34");
     assert_int_equal(recurrence_latest(&r, 60, now + 59), now);

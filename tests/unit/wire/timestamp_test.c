@@ -33,9 +33,8 @@ static void assert_refused(struct slice text, const char *reason)
     assert_non_null(strstr(err.text, "ISO 8601"));
 }
 
-static void spellings_of_one_time_agree(void **state)
+static void spellings_of_one_time_agree(void **)
 {
-    (void)state;
     static const char *const spellings[] = {
         "2026-03-01T10:00:00Z",
         " 2026-03-01t10:00z\n",
@@ -94,9 +93,8 @@ static void spellings_of_one_time_agree(void **state)
         assert_reads_as(spellings[i], "2026-03-01T10:00:00.000000Z");
 }
 
-static void reads_dates_fractions_and_summer_time(void **state)
+static void reads_dates_fractions_and_summer_time(void **)
 {
-    (void)state;
     assert_reads_as("25.12.2026", "2026-12-25T00:00:00.000000Z");
     assert_reads_as("12/25/2026 12:05 AM", "2026-12-25T00:05:00.000000Z");
     assert_reads_as("20240229", "2024-02-29T00:00:00.000000Z");
@@ -115,18 +113,16 @@ static void reads_dates_fractions_and_summer_time(void **state)
     assert_string_equal(getenv("TZ"), "Asia/Tokyo");
 }
 
-static void a_clock_change_gives_the_later_reading(void **state)
+static void a_clock_change_gives_the_later_reading(void **)
 {
-    (void)state;
     assert_reads_as("2026-10-25 01:30 Europe/Rome", "2026-10-24T23:30:00.000000Z");
     assert_reads_as("2026-10-25 02:30 Europe/Rome", "2026-10-25T01:30:00.000000Z");
     assert_reads_as("2026-03-29 02:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
     assert_reads_as("2026-03-29 03:30 Europe/Rome", "2026-03-29T01:30:00.000000Z");
 }
 
-static void every_other_name_of_a_zone_is_known(void **state)
+static void every_other_name_of_a_zone_is_known(void **)
 {
-    (void)state;
     char line[256], zone[64], link[64];
     int links = 0;
     FILE *file = fopen("/usr/share/zoneinfo/tzdata.zi", "re");
@@ -145,9 +141,8 @@ static void every_other_name_of_a_zone_is_known(void **state)
     assert_true(links > 100);
 }
 
-static void a_relative_day_takes_a_time_of_day(void **state)
+static void a_relative_day_takes_a_time_of_day(void **)
 {
-    (void)state;
     const int64_t hour = INT64_C(3600000000), day = 24 * hour, before = clock_wall_us();
     struct err err;
     int64_t us = 0;
@@ -156,9 +151,8 @@ static void a_relative_day_takes_a_time_of_day(void **state)
     assert_in_range(us / day + 1, before / day, clock_wall_us() / day);
 }
 
-static void refuses_what_it_would_have_to_guess(void **state)
+static void refuses_what_it_would_have_to_guess(void **)
 {
-    (void)state;
     static const char *const wrong[] = {"",
                                         "soon",
                                         "2026",
@@ -191,9 +185,8 @@ static void refuses_what_it_would_have_to_guess(void **state)
     assert_refused(SLICE_LITERAL("25/12/26"), "from does not parse");
 }
 
-static void reads_what_the_product_writes(void **state)
+static void reads_what_the_product_writes(void **)
 {
-    (void)state;
     for (int64_t us = -INT64_C(62135596800000000); us < INT64_C(253402300799000000);
          us += INT64_C(31415926535897)) {
         char iso[CLOCK_ISO_SIZE];

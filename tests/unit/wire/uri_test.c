@@ -32,19 +32,17 @@ static struct slice exact(struct slice s)
     return (struct slice){p, s.n};
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     while (copy_count > 0)
         free(copies[--copy_count]);
     arena_free(&arena);
     return 0;
 }
 
-static void splitting(void **state)
+static void splitting(void **)
 {
     struct slice path, query;
-    (void)state;
     uri_split(exact(SLICE_LITERAL("/a/b%2Fc?x=1?y")), &path, &query);
     assert_true(slice_is(path, "/a/b%2Fc"));
     assert_true(slice_is(query, "x=1?y"));
@@ -56,10 +54,9 @@ static void splitting(void **state)
     assert_true(path.n == 0 && query.n == 0);
 }
 
-static void decoding(void **state)
+static void decoding(void **)
 {
     struct slice in = exact(SLICE_LITERAL("plain+text")), out;
-    (void)state;
     assert_true(uri_decode(in, false, &arena, &out));
     assert_ptr_equal(out.p, in.p);
     assert_int_equal(out.n, in.n);
@@ -77,11 +74,10 @@ static void decoding(void **state)
     assert_int_equal(out.n, 0);
 }
 
-static void every_escape_decodes(void **state)
+static void every_escape_decodes(void **)
 {
     static const char lower[] = "0123456789abcdef", upper[] = "0123456789ABCDEF";
     struct slice out;
-    (void)state;
     for (unsigned c = 0; c < 256; c++) {
         char text[3] = {'%', lower[c >> 4], upper[c & 15]};
         assert_true(uri_decode(exact((struct slice){text, 3}), true, &arena, &out));
@@ -90,12 +86,11 @@ static void every_escape_decodes(void **state)
     }
 }
 
-static void malformed_escapes(void **state)
+static void malformed_escapes(void **)
 {
     static const char *const bad[] = {"%",   "%4",   "a%",  "a%4", "100%",      "%zz", "%4g",
                                       "%g4", "%%41", "%-1", "% 1", "%\xff\xff", "%+1", "ok%41%4"};
     struct slice out;
-    (void)state;
     for (size_t i = 0; i < COUNT(bad); i++) {
         assert_false(uri_decode(exact(slice_of(bad[i])), false, &arena, &out));
         assert_false(uri_decode(exact(slice_of(bad[i])), true, &arena, &out));
@@ -112,10 +107,9 @@ static void malformed_escapes(void **state)
     }
 }
 
-static void segments(void **state)
+static void segments(void **)
 {
     struct slice s[4];
-    (void)state;
     assert_int_equal(uri_segments(exact(SLICE_LITERAL("/api/v1/pop")), s, 3), 3);
     assert_true(slice_is(s[0], "api") && slice_is(s[1], "v1") && slice_is(s[2], "pop"));
     assert_int_equal(uri_segments(exact(SLICE_LITERAL("/a%2Fb/")), s, 3), 2);
@@ -127,10 +121,9 @@ static void segments(void **state)
     assert_int_equal(uri_segments(exact(SLICE_LITERAL("a/b")), s, 3), 2);
 }
 
-static void too_many_segments_write_no_more_than_max(void **state)
+static void too_many_segments_write_no_more_than_max(void **)
 {
     struct slice *s = malloc(3 * sizeof *s);
-    (void)state;
     assert_non_null(s);
     assert_int_equal(uri_segments(exact(SLICE_LITERAL("/a/b/c/d")), s, 3), 4);
     assert_int_equal(uri_segments(exact(SLICE_LITERAL("/a/b/c/d/e/f/g/h")), s, 3), 4);
@@ -139,7 +132,7 @@ static void too_many_segments_write_no_more_than_max(void **state)
     free(s);
 }
 
-static void parameters(void **state)
+static void parameters(void **)
 {
     struct slice query =
         exact(SLICE_LITERAL("a=1&b=x%20y+z&a=2&flag&=empty&c%6Fde=7&e=&a&b2=3&&last==&"));
@@ -150,7 +143,6 @@ static void parameters(void **state)
     static const char *const absent[] = {"c", "c%6Fde", "fla", "flags", "B", "2", "x y z"};
     struct slice value;
     bool found;
-    (void)state;
     for (size_t i = 0; i < COUNT(found_ones); i++) {
         value = (struct slice){"?", 1};
         assert_true(uri_param(query, found_ones[i].name, &arena, &value, &found, &err));
@@ -166,16 +158,15 @@ static void parameters(void **state)
     assert_false(found);
 }
 
-static void the_last_of_several_wins(void **state)
+static void the_last_of_several_wins(void **)
 {
     struct slice value;
     bool found;
-    (void)state;
     assert_true(uri_param(exact(SLICE_LITERAL("q=1&x=5&q=2")), "q", &arena, &value, &found, &err));
     assert_true(found && slice_is(value, "2"));
 }
 
-static void a_malformed_escape_anywhere_is_named(void **state)
+static void a_malformed_escape_anywhere_is_named(void **)
 {
     static const struct {
         const char *query, *error;
@@ -186,7 +177,6 @@ static void a_malformed_escape_anywhere_is_named(void **state)
     struct slice value;
     int64_t n = 7;
     bool found;
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         assert_false(uri_param(exact(slice_of(cases[i].query)), "a", &arena, &value, &found, &err));
         assert_string_equal(err.text, cases[i].error);
@@ -195,7 +185,7 @@ static void a_malformed_escape_anywhere_is_named(void **state)
     }
 }
 
-static void booleans(void **state)
+static void booleans(void **)
 {
     static const struct {
         const char *query;
@@ -205,7 +195,6 @@ static void booleans(void **state)
                  {"w=yes", false, false},     {"w=", false, false},     {"w", false, false},
                  {"w=true%00", false, false}, {"w=2", false, false},    {"w=true+", false, false}};
     bool b;
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         b = !cases[i].value;
         assert_int_equal(uri_param_bool(exact(slice_of(cases[i].query)), "w", &b, &err),
@@ -223,7 +212,7 @@ static void booleans(void **state)
                         "query parameter w: \"yes\" is not a boolean (true, false, 1 or 0)");
 }
 
-static void integers(void **state)
+static void integers(void **)
 {
     static const struct {
         const char *query;
@@ -255,7 +244,6 @@ static void integers(void **state)
                                       "n=\xd9\xa1",
                                       "n=00000000000000000000000000000001"};
     int64_t n;
-    (void)state;
     for (size_t i = 0; i < COUNT(good); i++) {
         n = 99;
         if (!uri_param_int(exact(slice_of(good[i].query)), "n", &n, &err) || n != good[i].value)
@@ -274,10 +262,9 @@ static void integers(void **state)
     assert_string_equal(err.text, "query parameter n: \"ten\" is not a whole number, such as 30");
 }
 
-static void texts(void **state)
+static void texts(void **)
 {
     struct slice text = SLICE_LITERAL("default");
-    (void)state;
     assert_true(uri_param_text(exact(SLICE_LITERAL("x=1")), "g", &arena, &text, &err));
     assert_true(slice_is(text, "default"));
     assert_true(

@@ -35,18 +35,16 @@ static void run(struct batch *batch)
         buf_putc(&names, TABLE_OWNER(batch->members[i], struct waiting, member)->name);
 }
 
-static int open_batcher(void **state)
+static int open_batcher(void **)
 {
-    (void)state;
     w.loop = loop_new();
     batcher = (struct batcher){.run = run};
     added = batch_count = 0;
     return 0;
 }
 
-static int close_batcher(void **state)
+static int close_batcher(void **)
 {
-    (void)state;
     for (struct fair_list *list; (list = FAIR_FIRST_LIST(&batcher.queue, struct fair_list));) {
         assert_int_equal(list->length, 0);
         fair_close(&batcher.queue, list);
@@ -93,9 +91,8 @@ static void end(size_t batch, enum batch_end how)
     batch_end(batches[batch], how, NULL);
 }
 
-static void keys_share_a_statement_and_have_one_at_a_time(void **state)
+static void keys_share_a_statement_and_have_one_at_a_time(void **)
 {
-    (void)state;
     add(1, "abA");
     add(2, "c");
     assert_string_equal(started(), "abc");
@@ -110,9 +107,8 @@ static void keys_share_a_statement_and_have_one_at_a_time(void **state)
     end(2, BATCH_DONE);
 }
 
-static void large_requests_share_only_in_bulk(void **state)
+static void large_requests_share_only_in_bulk(void **)
 {
-    (void)state;
     enum { MARKS = 3000 };
     static uint64_t marks[5][MARKS];
     for (size_t i = 0; i < 5; i++) {
@@ -135,9 +131,8 @@ static void large_requests_share_only_in_bulk(void **state)
     }
 }
 
-static void the_oldest_of_a_key_is_not_passed(void **state)
+static void the_oldest_of_a_key_is_not_passed(void **)
 {
-    (void)state;
     add(1, "a");
     add(2, "Ab");
     assert_string_equal(started(), "a Ab");
@@ -145,9 +140,8 @@ static void the_oldest_of_a_key_is_not_passed(void **state)
     end(1, BATCH_DONE);
 }
 
-static void a_refused_batch_is_split(void **state)
+static void a_refused_batch_is_split(void **)
 {
-    (void)state;
     add(1, "abc");
     assert_string_equal(started(), "abc");
     batch_end(batches[0], BATCH_SPLIT, &requests[1].member);
@@ -159,9 +153,8 @@ static void a_refused_batch_is_split(void **state)
     }
 }
 
-static void blocked_keys_are_tried_one_request_at_a_time(void **state)
+static void blocked_keys_are_tried_one_request_at_a_time(void **)
 {
-    (void)state;
     add(1, "abc");
     add(2, "d");
     assert_string_equal(started(), "abcd");
@@ -181,9 +174,8 @@ static void blocked_keys_are_tried_one_request_at_a_time(void **state)
     end(6, BATCH_DONE);
 }
 
-static void held_requests_wait_for_their_owner(void **state)
+static void held_requests_wait_for_their_owner(void **)
 {
-    (void)state;
     add(1, "a");
     assert_string_equal(started(), "a");
     add(1, "b");
@@ -198,9 +190,8 @@ static void held_requests_wait_for_their_owner(void **state)
     end(2, BATCH_DONE);
 }
 
-static void a_blocked_request_does_not_pass_a_held_one(void **state)
+static void a_blocked_request_does_not_pass_a_held_one(void **)
 {
-    (void)state;
     add(1, "a");
     assert_string_equal(started(), "a");
     add(1, "b");

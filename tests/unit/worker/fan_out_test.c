@@ -22,9 +22,8 @@ static struct slice partition_name(struct arena *arena, size_t i)
     return arena_copy(arena, (struct slice){name, (size_t)n});
 }
 
-static void push_items(void **state)
+static void push_items(void **)
 {
-    (void)state;
     struct arena arena = {0};
     struct push_item *items = arena_zarray(&arena, PARTITIONS + 1, sizeof *items);
     for (size_t i = 0; i <= PARTITIONS; i++)
@@ -38,9 +37,8 @@ static void push_items(void **state)
     arena_free(&arena);
 }
 
-static void spooled_records(void **state)
+static void spooled_records(void **)
 {
-    (void)state;
     struct arena arena = {0};
     struct spool_batch batch = {0};
     for (size_t i = 0; i <= PARTITIONS; i++) {

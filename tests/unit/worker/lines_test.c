@@ -39,15 +39,13 @@ static void refuse(struct line_place *place)
     refused++;
 }
 
-static void stop_after_round(struct loop_task *task)
+static void stop_after_round(struct loop_task *)
 {
-    (void)task;
     loop_stop(lines.loop);
 }
 
-static void stop_after_period(struct loop_timer *timer)
+static void stop_after_period(struct loop_timer *)
 {
-    (void)timer;
     loop_stop(lines.loop);
 }
 
@@ -64,9 +62,8 @@ static void open_lines(uint64_t period_ms, uint64_t patience_ms)
     memset(started, 0, sizeof started);
 }
 
-static int close_lines(void **state)
+static int close_lines(void **)
 {
-    (void)state;
     for (size_t i = 0; i < joined; i++)
         waiters[i].name = 'a';
     room = MOST;
@@ -110,9 +107,8 @@ static void serve_for_a_period(size_t count)
     loop_run(lines.loop);
 }
 
-static void lines_take_turns_and_pass_one_that_cannot_start(void **state)
+static void lines_take_turns_and_pass_one_that_cannot_start(void **)
 {
-    (void)state;
     open_lines(600000, 600000);
     join('x', 2);
     join('a', 6);
@@ -126,9 +122,8 @@ static void lines_take_turns_and_pass_one_that_cannot_start(void **state)
     assert_string_equal(started, "ababcaaaa");
 }
 
-static void a_line_keeps_what_it_started_in_a_period(void **state)
+static void a_line_keeps_what_it_started_in_a_period(void **)
 {
-    (void)state;
     open_lines(5, 600000);
     assert_int_equal(join('a', 900), 900);
     serve_for_a_period(200);
@@ -150,9 +145,8 @@ static void end_period(unsigned eighths)
     line->period.fire(&line->period);
 }
 
-static void a_flooded_line_is_short_and_outlasts_its_requests(void **state)
+static void a_flooded_line_is_short_and_outlasts_its_requests(void **)
 {
-    (void)state;
     open_lines(600000, 600000);
     join('a', 600);
     serve(200);
@@ -173,9 +167,8 @@ static void a_flooded_line_is_short_and_outlasts_its_requests(void **state)
     assert_int_equal(join('a', 100), 100);
 }
 
-static void stalled_lines_share_the_spare_places(void **state)
+static void stalled_lines_share_the_spare_places(void **)
 {
-    (void)state;
     open_lines(5, 600000);
     join('a', 100);
     join('P', 100);
@@ -186,15 +179,13 @@ static void stalled_lines_share_the_spare_places(void **state)
 
 static bool work_stalls;
 
-static bool stalled(struct line_place *place)
+static bool stalled(struct line_place *)
 {
-    (void)place;
     return work_stalls;
 }
 
-static void the_backlog_of_a_stall_is_kept_however_slowly_it_is_served(void **state)
+static void the_backlog_of_a_stall_is_kept_however_slowly_it_is_served(void **)
 {
-    (void)state;
     open_lines(600000, 600000);
     lines.stalled = stalled;
     join('a', 600);
@@ -212,9 +203,8 @@ static void the_backlog_of_a_stall_is_kept_however_slowly_it_is_served(void **st
     assert_int_equal(join('a', 200), 150 - 50);
 }
 
-static void a_stall_that_lasts_is_overload(void **state)
+static void a_stall_that_lasts_is_overload(void **)
 {
-    (void)state;
     open_lines(600000, 600000);
     lines.stalled = stalled;
     join('a', 600);
@@ -226,9 +216,8 @@ static void a_stall_that_lasts_is_overload(void **state)
     assert_int_equal(refused, 600 - LINES_SPARE_PLACES);
 }
 
-static void nobody_waits_beyond_the_patience(void **state)
+static void nobody_waits_beyond_the_patience(void **)
 {
-    (void)state;
     open_lines(5, 5);
     join('P', 3);
     join('a', 2);
@@ -245,7 +234,7 @@ static size_t fill(struct running *running, struct runner *runners, uint64_t byt
     return n;
 }
 
-static void as_many_run_as_finished_lately(void **state)
+static void as_many_run_as_finished_lately(void **)
 {
     static struct runner runners[RUNNING_MAX_LIMIT];
     static const struct {
@@ -255,7 +244,6 @@ static void as_many_run_as_finished_lately(void **state)
                  {1040, 0, 1024},    {1050, 0, 1024},    {1500, 0, 1024}, {2500, 0, 128},
                  {5000, 800000, 10}, {7000, 64 << 20, 2}};
     struct running running;
-    (void)state;
     running_init(&running, 500);
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         assert_int_equal(fill(&running, runners, steps[i].bytes, steps[i].now), steps[i].count);

@@ -30,9 +30,8 @@ static size_t awaited(uint32_t slot, enum shared_load kind, size_t served, size_
     return pacer.expected;
 }
 
-static void only_workers_that_share_a_load_wait(void **state)
+static void only_workers_that_share_a_load_wait(void **)
 {
-    (void)state;
     assert_int_equal(awaited(0, SHARED_PUSHES, 10, 0), 0);
     assert_int_equal(awaited(0, SHARED_PUSHES, 10, 0), 0);
     assert_int_equal(awaited(1, SHARED_CLAIMS, 10, 0), 0);
@@ -42,9 +41,8 @@ static void only_workers_that_share_a_load_wait(void **state)
     assert_int_equal(awaited(0, SHARED_PUSHES, 100, 0), 0); /* a large batch */
 }
 
-static void waiting_ends_with_the_load(void **state)
+static void waiting_ends_with_the_load(void **)
 {
-    (void)state;
     struct pacer pacer = {0};
     pacer_shared(&pacer);
     pacer_gather(&pacer, 30);

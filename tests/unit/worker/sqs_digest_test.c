@@ -12,9 +12,8 @@
 #include <cmocka.h>
 
 /* A configuration for FIPS names its providers, and so leaves out the default one. */
-static void md5_needs_no_configured_provider(void **state)
+static void md5_needs_no_configured_provider(void **)
 {
-    (void)state;
     assert_int_equal(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL), 1);
     OSSL_PROVIDER *base = OSSL_PROVIDER_load(NULL, "base");
     assert_non_null(base);

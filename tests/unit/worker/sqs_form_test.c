@@ -43,7 +43,7 @@ static void assert_fault(struct slice form, const char *text)
     free(json);
 }
 
-static void test_valid_forms(void **state)
+static void test_valid_forms(void **)
 {
     static const char *const cases[][2] = {
         {"Action=A&Version=1&&", "{}"},
@@ -61,7 +61,6 @@ static void test_valid_forms(void **state)
          "{\"Entries\":[{\"MessageAttributes\":{\"n\":{\"StringListValues\":[\"s\"]}}},"
          "{\"Id\":\"b\"}]}"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         char *json = convert(slice_of(cases[i][0]));
         assert_string_equal(json != NULL ? json : fault.err.text, cases[i][1]);
@@ -69,7 +68,7 @@ static void test_valid_forms(void **state)
     }
 }
 
-static void test_errors_name_the_parameter(void **state)
+static void test_errors_name_the_parameter(void **)
 {
     static const char *const cases[][2] = {
         {"B=1", "Action is required"},
@@ -87,15 +86,13 @@ static void test_errors_name_the_parameter(void **state)
         {"Action=A&Entries.1=a&Entries.1.Id=b", "Entries.1 has both"},
         {"Action=A&Entries.1.Entries.1.Entries.1.Id=a", "1.Id has too many parts"},
     };
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++)
         assert_fault(slice_of(cases[i][0]), cases[i][1]);
 }
 
-static void test_limits(void **state)
+static void test_limits(void **)
 {
     struct buf form = {0};
-    (void)state;
     buf_printf(&form, "Action=A&%0257d=1", 0);
     assert_fault(buf_slice(&form), "more than 256 bytes");
     for (int i = 0; i < SQS_FORM_MAX_PARAMETERS; i++)
@@ -107,7 +104,7 @@ static void test_limits(void **state)
     buf_free(&form);
 }
 
-static void test_random_forms(void **state)
+static void test_random_forms(void **)
 {
     static const char *const steps[] = {
         "Entries.1", "Entries.2", "Tag.1", "Tag",   "TagKey", "Attribute.1", "Name", "Value", "Key",
@@ -115,7 +112,6 @@ static void test_random_forms(void **state)
     unsigned seed = 1;
     int valid = 0, rounds = sized(200000);
     struct buf form = {0};
-    (void)state;
     for (int round = 0; round < rounds; round++) {
         buf_clear(&form);
         BUF_PUT_LITERAL(&form, "Action=A");

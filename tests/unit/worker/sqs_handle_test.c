@@ -15,9 +15,8 @@
 #define LEASE SLICE_LITERAL("01890000-0000-7000-8000-000000000001")
 
 /* A client may hold a handle during an upgrade. */
-static void the_text_does_not_change(void **state)
+static void the_text_does_not_change(void **)
 {
-    (void)state;
     struct buf text = {0};
     sqs_handle_write(&(struct sqs_handle){{{1, 2, 3}}, LEASE, 258, SLICE_LITERAL("id")}, QUEUE,
                      &text);
@@ -47,9 +46,8 @@ static void damage(struct buf *text, unsigned *seed)
     }
 }
 
-static void only_an_undamaged_handle_of_the_queue_is_read(void **state)
+static void only_an_undamaged_handle_of_the_queue_is_read(void **)
 {
-    (void)state;
     unsigned seed = 1;
     for (int i = 0; i < sized(100000); i++) {
         struct arena arena = {0};

@@ -19,65 +19,52 @@ enum { QUEUED = 1, DUPLICATE = 2, CREATED = STORE_BASE + 1, ACCEPTED };
 
 static int notes, wakes;
 
-void dedup_note(struct shm *shm, struct slice queue, struct slice partition,
-                const struct dedup_vouch *vouch, const struct dedup_news *news)
+void dedup_note(struct shm *, struct slice, struct slice, const struct dedup_vouch *,
+                const struct dedup_news *)
 {
-    (void)shm, (void)queue, (void)partition, (void)vouch, (void)news;
     notes++;
 }
 
-void wake_pushed(struct worker *w, struct slice queue, struct slice partition,
-                 const struct uuid *partition_id, int64_t base, size_t count)
+void wake_pushed(struct worker *, struct slice, struct slice, const struct uuid *, int64_t, size_t)
 {
-    (void)w, (void)queue, (void)partition, (void)partition_id, (void)base, (void)count;
     wakes++;
 }
 
-void push_links_warn_dropped(const struct push_links *links, const char *noun)
+void push_links_warn_dropped(const struct push_links *links, const char *)
 {
-    (void)noun;
     assert_null(links->first);
 }
 
 /* The linker needs these; the tests do not reach them. */
-struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice partition,
-                             const struct txn_hash *hashes, size_t count,
-                             struct dedup_suspects *suspects)
+struct dedup_vouch dedup_ask(struct shm *, struct slice, struct slice, const struct txn_hash *,
+                             size_t, struct dedup_suspects *)
 {
-    (void)shm, (void)queue, (void)partition, (void)hashes, (void)count, (void)suspects;
     abort();
 }
 
-void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition,
-                     const struct uuid *partition_id, int64_t created_us)
+void dedup_note_bare(struct shm *, struct slice, struct slice, const struct uuid *, int64_t)
 {
-    (void)shm, (void)queue, (void)partition, (void)partition_id, (void)created_us;
     abort();
 }
 
-void push_links_add(struct push_links *links, struct push_item *item, size_t index)
+void push_links_add(struct push_links *, struct push_item *, size_t)
 {
-    (void)links, (void)item, (void)index;
     abort();
 }
 
-int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
-                    enum push_origin origin, const struct uuid *source, struct push_item *item,
-                    struct err *err)
+int push_item_parse(struct worker *, struct request *, struct json_iter *, enum push_origin,
+                    const struct uuid *, struct push_item *, struct err *)
 {
-    (void)w, (void)r, (void)at, (void)origin, (void)source, (void)item, (void)err;
     abort();
 }
 
-struct slice scope_plain_name(struct slice stored)
+struct slice scope_plain_name(struct slice)
 {
-    (void)stored;
     abort();
 }
 
-size_t streams_count(struct json_value array)
+size_t streams_count(struct json_value)
 {
-    (void)array;
     abort();
 }
 
@@ -129,18 +116,16 @@ static int64_t committed(PGresult *r, bool retry)
     return item.offset;
 }
 
-static void first_try_is_noted(void **state)
+static void first_try_is_noted(void **)
 {
-    (void)state;
     PGresult *r = result_new();
     result_add(r, QUEUED, 7, true);
     assert_int_equal(committed(r, false), 7);
     assert_int_equal(notes, 1);
 }
 
-static void push_of_a_rolled_back_retry_is_not_noted(void **state)
+static void push_of_a_rolled_back_retry_is_not_noted(void **)
 {
-    (void)state;
     PGresult *r = result_new();
     result_add(r, QUEUED, 8, true);
     result_add(r, QUEUED, 7, false);
@@ -148,9 +133,8 @@ static void push_of_a_rolled_back_retry_is_not_noted(void **state)
     assert_int_equal(notes, 0);
 }
 
-static void duplicate_of_a_rolled_back_retry_is_ignored(void **state)
+static void duplicate_of_a_rolled_back_retry_is_ignored(void **)
 {
-    (void)state;
     PGresult *r = result_new();
     result_add(r, DUPLICATE, 8, true);
     result_add(r, QUEUED, 7, false);

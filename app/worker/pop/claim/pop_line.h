@@ -53,7 +53,7 @@ struct pop_call *pop_line_next(const struct pop_line *line);
 
 /* Whether the line has calls and may send a statement. It first lets the lines fire that have
  * waited longer. */
-MUST_CHECK bool pop_line_may_fire(struct pop_line *line);
+[[nodiscard]] bool pop_line_may_fire(struct pop_line *line);
 
 /* Queues the task of each sending line that has calls. */
 void pop_lines_wake(struct pop_engine *engine);

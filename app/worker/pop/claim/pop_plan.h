@@ -37,9 +37,9 @@ struct pop_plan {
 };
 
 /* Does the step POP_ASK_BOARD. It changes the attempt, but not the call's state. */
-MUST_CHECK struct pop_plan pop_plan_make(struct pop_call *call);
+[[nodiscard]] struct pop_plan pop_plan_make(struct pop_call *call);
 
 /* After PLAN_CLAIM, takes a further partition of the target, if the board has one. */
-MUST_CHECK bool pop_plan_take_more(const struct pop_call *call, struct uuid *partition);
+[[nodiscard]] bool pop_plan_take_more(const struct pop_call *call, struct uuid *partition);
 
 #endif

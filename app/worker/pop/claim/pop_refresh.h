@@ -21,7 +21,7 @@ void pop_refresh_send(struct pop_engine *engine);
 
 /* Prepares the step POP_AWAIT_REFRESH, whose turn comes when all requests so far are answered.
  * False: they already are. */
-MUST_CHECK bool pop_refresh_await(struct pop_call *call);
+[[nodiscard]] bool pop_refresh_await(struct pop_call *call);
 
 /* A pause or a limit blocked a search that was sent at asked_us (clock_mono_us()). The board stops
  * serving the group, so that the end of any of its leases wakes its polls. */

@@ -18,7 +18,7 @@ int32_t pop_size_most(const struct worker *w, size_t calls);
 int32_t pop_size_cut(const struct pop_engine *engine);
 
 /* Whether the call may join a statement that has so many. *largest starts at 0 for a statement. */
-MUST_CHECK bool pop_size_fits(const struct pop_call *call, size_t calls, size_t *largest);
+[[nodiscard]] bool pop_size_fits(const struct pop_call *call, size_t calls, size_t *largest);
 
 /* Whether this first row of a claim says that SQL declined it. */
 bool pop_size_declined(const PGresult *r, int row);
@@ -27,6 +27,6 @@ bool pop_size_declined(const PGresult *r, int row);
 struct pop_claim pop_size_too_large(const PGresult *r, int row);
 
 /* Whether the large line may send a statement. If not, its task is queued again later. */
-MUST_CHECK bool pop_size_has_room(struct pop_engine *engine);
+[[nodiscard]] bool pop_size_has_room(struct pop_engine *engine);
 
 #endif

@@ -15,7 +15,8 @@ const struct pop_skips *pop_skips_of(const struct pop_call *call);
 bool pop_skips_have(const struct pop_skips *skips, uint64_t queue);
 
 /* The call has met such a message in the queue, a stored name. False: it has no other to try. */
-MUST_CHECK bool pop_skips_add(const struct pop_call *call, struct slice queue, const char *reason);
+[[nodiscard]] bool pop_skips_add(const struct pop_call *call, struct slice queue,
+                                 const char *reason);
 
 /* Before each claim: warns the client, and turns a search of a whole list into one of the rest. */
 void pop_skips_apply(struct pop_call *call);

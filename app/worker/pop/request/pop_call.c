@@ -512,10 +512,8 @@ static void on_timer(struct loop_timer *timer)
     }
 }
 
-static void on_stop(struct waiter *waiter, uint64_t key, uint64_t partition, uint64_t group)
+static void on_stop(struct waiter *waiter, uint64_t key, uint64_t, uint64_t)
 {
-    (void)partition;
-    (void)group;
     struct pop_call *call = TABLE_OWNER(waiter, struct pop_call, wait.stop_waiter);
     /* A wake-up for every queue also arrives here, with the key 0. */
     if (key != call->request->stop_key || call_reached(call, call->wait.deadline_ms))

@@ -18,14 +18,14 @@ struct pop_refusal {
 
 /* The caller sets p->kind and p->partition, and zeroes the rest. queue: the name in the path.
  * scratch holds the entries of a list. */
-MUST_CHECK bool pop_params_from_route(struct worker *w, struct request *r, struct slice queue,
-                                      struct arena *scratch, struct pop_params *p,
-                                      struct pop_refusal *refusal);
+[[nodiscard]] bool pop_params_from_route(struct worker *w, struct request *r, struct slice queue,
+                                         struct arena *scratch, struct pop_params *p,
+                                         struct pop_refusal *refusal);
 
 /* `p` starts zeroed. The pop does not wait, and is for `group` unless a list names others. */
-MUST_CHECK bool pop_params_from_next(struct worker *w, struct request *r, struct json_value next,
-                                     struct slice group, struct pop_params *p,
-                                     struct pop_refusal *refusal);
+[[nodiscard]] bool pop_params_from_next(struct worker *w, struct request *r, struct json_value next,
+                                        struct slice group, struct pop_params *p,
+                                        struct pop_refusal *refusal);
 
 /* What the answer needs of p, for as long as the request lives: its kind and its first entry. */
 struct pop_params pop_params_for_answer(struct request *r, const struct pop_params *p);

@@ -47,11 +47,10 @@ static void set_wake(struct pop_set *set)
     set_wake_for_work(set);
 }
 
-static void watch_wake(struct waiter *waiter, uint64_t queue, uint64_t partition, uint64_t group)
+static void watch_wake(struct waiter *waiter, uint64_t, uint64_t partition, uint64_t group)
 {
     const struct pop_watch *watch = TABLE_OWNER(waiter, struct pop_watch, waiter);
     struct pop_set *set = watch->set;
-    (void)queue;
     bool concerned = !set->by_partition || wake_covers(partition, set->partition_hash) ||
                      partition == set->jobs_hash;
     if (wake_is_push(partition, group)) {
