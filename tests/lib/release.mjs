@@ -8,7 +8,7 @@ import { checkout, run } from './instance.mjs';
 import { SOAK } from './soak.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3'];
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3', '4f6fa2b3'];
 /* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
 export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('0d308695'));
 /* Its upgrade is tested under load. */
