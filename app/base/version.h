@@ -2,7 +2,7 @@
 #ifndef BASE_VERSION_H
 #define BASE_VERSION_H
 
-#define QUEEN_VERSION "1.2.0"
+#define QUEEN_VERSION "2.0.0"
 #define QUEEN_ENGINE  "queen-fcgi"
 
 /* What the nginx include files of this release send. Those of 1.0.0 and earlier send nothing. */
