@@ -53,7 +53,7 @@ help:
 	@echo 'make packages     the job libraries for Node and Python, in build/packages; needs npm and PyPI'
 	@echo 'make test         a test of each main feature, within five minutes: the files of tests/pool/quick.txt'
 	@echo 'make test-all     adds the linters and all other unit, SQL, HTTP, library, browser, deployment and crash tests; needs PyPI'
-	@echo 'make test-release adds third-party clients, failover, packages, released tests, sanitized HTTP tests, other'
+	@echo 'make test-release adds third-party clients, failover, packages, sanitized HTTP tests, other'
 	@echo '                  PostgreSQL versions, the container, systemd and arm64; needs root'
 	@echo '  None runs fuzz, test-debian, bench or the whole soak. tests/README.md lists these, and each part as a target.'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'

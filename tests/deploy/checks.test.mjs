@@ -94,7 +94,7 @@ describe('checks', () => {
         it(`in ${source}, the tests of old releases say why they are skipped, and CI fails`, async (t) => {
             const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-source-'));
             t.after(() => fs.rmSync(tree, { recursive: true }));
-            for (const part of ['.ci', 'tests/lib', 'tests/lint', 'tests/pool', 'tests/compat', 'tests/e2e/system']) {
+            for (const part of ['.ci', 'tests/lib', 'tests/lint', 'tests/pool', 'tests/e2e/system']) {
                 fs.cpSync(path.join(checkout, part), path.join(tree, part), { recursive: true });
             }
             // The tree has no programs from which the pool could make a cluster.
@@ -103,7 +103,6 @@ describe('checks', () => {
             const inTree = (command) => run('sh', ['-c', command], { cwd: tree, env: { PATH: process.env.PATH } });
             await inTree(makeHistory);
             assert.match(await inTree('make -s test'), new RegExp(`jobs: 1 passed, 0 failed.*\\n(skipped: the upgrade test needs commit \\w+, but ${cause}.*\\n){${RELEASES.length}}$`));
-            assert.match(await inTree('node tests/compat/run.mjs'), new RegExp(`^skipped: .* but ${cause}`));
             await assert.rejects(inTree('.ci/run'), new RegExp(`FAILED: .*upgrade[^]*${cause}`));
         });
     }

@@ -133,7 +133,7 @@ describe('the pool of jobs', () => {
 
     it('starts further tests only while the CPU has time to spare, one for each sample and up to a limit', { skip: (CORES < 2 || CORES > 8) && 'the limits meet' }, (t) => {
         let busy = 0, idle = 0, now = 0;
-        for (const name of ['QUEEN_TEST_JOBS', 'QUEEN_TEST_LANES']) delete process.env[name];
+        delete process.env.QUEEN_TEST_JOBS;
         t.mock.method(fs, 'readFileSync', () => `cpu  ${busy} 0 0 ${idle} 0 0 0 0\ncpu0\n`);
         t.mock.method(performance, 'now', () => now);
         const capacity = new Capacity();

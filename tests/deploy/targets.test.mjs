@@ -149,7 +149,7 @@ describe('.ci/run', () => {
     it('runs each step whole for make test-release, and adds the guards on loads, a soak and the other platforms', () => {
         const { stdout } = spawnSync('/usr/bin/make', ['test-release'], makeTree(['.ci', 'Makefile'], { 'bin/make': '#!/bin/sh\n' }));
         assert.deepEqual(stdout.match(/(?<=^-- make ).*(?=:)/gm),
-            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1', 'test-compat ALL=1',
+            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1',
                 'test-container', 'test-systemd', 'test-arm64']);
     });
 
@@ -185,7 +185,7 @@ describe('a test target leaves no server running', () => {
         assert.deepEqual([instance.processes(), fs.existsSync(segment)], [[], false]);
     });
 
-    for (const target of ['test', 'check', 'soak', ...['all', 'extended', 'e2e', 'clients', 'compat', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
+    for (const target of ['test', 'check', 'soak', ...['all', 'extended', 'e2e', 'clients', 'failover', 'sanitize', 'package', 'systemd', 'debian'].map((name) => `test-${name}`)]) {
         for (const [how, stop] of Object.entries(STOPS)) {
             it(`make ${target}, after ${how}`, async () => {
                 fs.rmSync(pidFile, { force: true });

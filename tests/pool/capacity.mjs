@@ -29,7 +29,7 @@ function readTicks() {
 }
 
 export class Capacity {
-    #fixed = Number(process.env.QUEEN_TEST_JOBS ?? process.env.QUEEN_TEST_LANES);
+    #fixed = Number(process.env.QUEEN_TEST_JOBS);
     #ticks = readTicks();
     #since = performance.now();
 

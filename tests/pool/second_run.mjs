@@ -11,7 +11,7 @@ const TIMEOUT = /^(did not happen within|no answer in|the broker was not quiet w
 /** Output of a sanitizer, cmocka, pgTAP or crashes.mjs. */
 const FAULT = /ERROR: \w+Sanitizer|: runtime error: |^\[ +(ERROR|FAILED) +\]|^# Failed test|^crashed: /m;
 
-/** The first releases had no folders. @type {(name: string) => boolean} */
+/** @type {(name: string) => boolean} */
 export const isCrashTest = (name) => CRASH_TESTS.includes(path.basename(name, '.test.mjs'));
 
 /**
