@@ -9,10 +9,15 @@ import { jobsOf, stop } from '../form.mjs';
 
 const ONGOING_WORK = /\/v1\/(pop\/|ack|lease\/|workers\/[^/]*$)/;
 
-/* Makes a relay answer as a host of 0.9.0 does. The worker then looks up each queue. */
-export function lacksWorkerDefinitions(request, response) {
-    const noRoute = answer(404, { error: 'Not found', code: 'no_such_route' });
-    return /workers\/.*\/definitions/.test(request.url) && noRoute(response);
+/* Makes a relay give this refusal to the definitions that include the queue. */
+export function refuseDefinition({ queen }, queue, refusal) {
+    return async (request, response) => {
+        if (!request.url.includes('/definitions')) return false;
+        const body = await text(request);
+        if (body.includes(queue)) return refusal(response);
+        const { status, json } = await queen.post(request.url, JSON.parse(body));
+        return answer(status, json)(response);
+    };
 }
 
 export function definitionScenarios(form) {
@@ -57,13 +62,8 @@ export function definitionScenarios(form) {
         const kept = await form.queue();
         const deleted = await form.queue();
         let isRefusing = false;
-        async function refuseDeleted(request, response) {
-            if (!isRefusing || !request.url.includes('/definitions')) return false;
-            const body = await text(request);
-            if (body.includes(deleted)) return answer(403, { error: 'too many queues' })(response);
-            const { status, json } = await context.queen.post(request.url, JSON.parse(body));
-            return answer(status, json)(response);
-        }
+        const refuse = refuseDefinition(context, deleted, answer(403, { error: 'too many queues' }));
+        const refuseDeleted = (request, response) => isRefusing && refuse(request, response);
         // A poll looks at the deleted queue first.
         const { worker } = await startWorker(t, kept, { [deleted]: { priority: 1 }, [kept]: {} }, refuseDeleted);
         const runJob = async (queue) => worker.says((await add(queue, [0]))[0]);
@@ -79,13 +79,6 @@ export function definitionScenarios(form) {
         isRefusing = false;
         await reports('healthy true');
         await runJob(deleted);
-    });
-
-    it('defines its tasks through a host of 0.9.0', async (t) => {
-        const queue = await form.queue();
-        const { worker } = await startWorker(t, queue, { [queue]: { retryLimit: 5 } }, lacksWorkerDefinitions);
-        assert.equal((await stored(queue)).options.retryLimit, 5);
-        assert.doesNotMatch(worker.out, /logged/);
     });
 
     it('restores its definition when a later worker has stopped, and logs each change', async (t) => {

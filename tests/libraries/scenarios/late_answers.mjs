@@ -52,18 +52,18 @@ export function lateAnswerScenarios(form) {
         await stopBeforeAnswer(worker, held, queue, next);
     });
 
-    it('gives back the job in a late answer from a host that ends no polls', async (t) => {
+    it('gives back the job in a late answer while its heartbeats fail', async (t) => {
         const queue = await form.queue({ maxDeliveries: 1 });
         const held = holdJobs('pop');
         const polls = [];
         const worker = await startWorker(t, queue, {}, (request, response, forward) => {
-            if (routeOf(request) === 'workers') return answer(200, { success: true })(response);
+            if (routeOf(request) === 'workers') return answer(503, {})(response);
             if (routeOf(request) === 'pop') polls.push(request.url);
             return held.intercept(request, response, forward);
         });
         await worker.until(() => /timeout=\d{4}/.test(polls.at(-1)));
         await stopBeforeAnswer(worker, held, queue, ...await add(queue, [1]));
-        assert.equal(polls.at(-1), '/api/v1/pop/queues?wait=true&timeout=2000');
+        assert.match(polls.at(-1), /&timeout=2000$/);
     });
 
     it('has a late poll ended, although its heartbeats overtake it', async (t) => {

@@ -5,15 +5,13 @@ import { routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { sleep } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
 
-const OLD_HOST_WARNING = 'field "unstarted" is not used here and was ignored';
-
-/** A slow broker makes jobs quick by comparison, on any machine. It warns as a host of 0.9.0 does. */
+/** A slow broker makes jobs quick by comparison, on any machine. */
 async function slowBroker(t, { instance }) {
     const QUEEN_URL = await startRelay(t, instance.url, (request, response, forward) => {
         if (routeOf(request) !== 'ack') return false;
         forward(async (reply) => {
             await sleep(20); // the broker's slow disk
-            reply.pipe(response.writeHead(reply.statusCode, { ...reply.headers, 'queen-warning': OLD_HOST_WARNING }));
+            reply.pipe(response.writeHead(reply.statusCode, reply.headers));
         });
         return true;
     });

@@ -6,7 +6,7 @@ import { answer, routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { unique } from '../../lib/queen.mjs';
 import { sleep, until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds, stop } from '../form.mjs';
-import { definitionScenarios, lacksWorkerDefinitions } from './definitions.mjs';
+import { definitionScenarios, refuseDefinition } from './definitions.mjs';
 import { prefetchScenarios } from './prefetch.mjs';
 import { stuckScenarios } from './stuck.mjs';
 
@@ -163,8 +163,8 @@ function reportScenarios(form) {
     it('runs the other tasks while one cannot be prepared, and tells its logger', async (t) => {
         const [broken, other] = [await form.queue(), await form.queue()], [waiting] = await add(broken, [0]);
         let isRefused = true;
-        const QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response) => lacksWorkerDefinitions(request, response)
-            || (isRefused && request.url.includes(broken) && answer(403, {}, { 'Queen-Warning': 'an old token' })(response)));
+        const refuse = refuseDefinition(form.context, broken, answer(403, {}, { 'Queen-Warning': 'an old token' }));
+        const QUEEN_URL = await startRelay(t, form.context.instance.url, (request, response) => isRefused && refuse(request, response));
         const worker = form.worker(t, { [broken]: {}, [other]: {} }, {}, { QUEEN_URL });
         const becomesHealthy = (wanted) => worker.child.kill('SIGUSR2') && worker.becomesHealthy(wanted);
         await worker.says(...await add(other, [0]));
