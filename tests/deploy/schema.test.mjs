@@ -1,17 +1,15 @@
-// sql/ holds what this release and those that may run beside it use, and sql/schema.sql shows today's tables.
+// sql/ holds only what the programs and the users call, and sql/schema.sql shows today's tables.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { checkout, run } from '../lib/instance.mjs';
-import { RUNNING_RELEASES, skipWithout } from '../lib/release.mjs';
 import { openCatalog } from '../sql/catalog.mjs';
 import { readNotes, renderSchema, SCHEMA_FILE } from '../sql/schema.mjs';
 import { callsInSql, namedInC, namedInSql, readAll } from './lib/sql_names.mjs';
 
-const skip = skipWithout(RUNNING_RELEASES[0], 'the search for unused SQL functions');
+const called = namedInC(readAll('app', /\.[ch]$/));
 
 describe('the schema', () => {
-    let catalog, functions, called;
+    let catalog, functions;
 
     before(async () => {
         catalog = await openCatalog();
@@ -19,9 +17,6 @@ describe('the schema', () => {
         functions = await catalog.rows(`select proname as name, prosrc as body, pronargs as most, pronargs - pronargdefaults as least,
                 exists (select from pg_depend where refclassid = 'pg_proc'::regclass and refobjid = p.oid) as attached
             from pg_proc p where pronamespace = 'queen'::regnamespace`);
-        if (skip) return;
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES, '--', 'app/*.[ch]']);
-        called = [...namedInC(readAll('app', /\.[ch]$/)), ...namedInC(released)];
     });
     after(() => catalog?.close());
 
@@ -43,7 +38,7 @@ describe('the schema', () => {
         assert.deepEqual(rows.map((row) => row.signature), [`push(${shared}) uuid`, `push_as(tenant uuid, ${shared}) uuid`]);
     });
 
-    it('has only functions that something reaches', { skip }, () => {
+    it('has only functions that something reaches', () => {
         const published = ['docs', 'deploy', 'nginx'].map((folder) => readAll(folder, /(?<!changelog|architecture|development)\.(md|json|ya?ml|js|sh)$/));
         const reached = new Set([...called, ...published.join('\n').match(/(?<=queen\.)\w+/g), ...functions.filter((f) => f.attached).map((f) => f.name)]);
         for (const name of reached) {
@@ -52,14 +47,13 @@ describe('the schema', () => {
         assert.deepEqual(functions.map((f) => f.name).filter((name) => !reached.has(name)).sort(), [], 'remove these functions and their tests');
     });
 
-    it('accepts the calls of its functions, and of those of the releases that may be running during an upgrade', { skip }, async () => {
-        const released = await run('git', ['-C', checkout, 'grep', '-h', '', ...RUNNING_RELEASES, '--', 'sql/functions/*.sql']);
-        const calls = [released, ...functions.map((f) => f.body)].flatMap(callsInSql);
+    it('accepts the calls of its functions', () => {
+        const calls = functions.flatMap((f) => callsInSql(f.body));
         assert.ok(calls.length > functions.length);
         assert.deepEqual(calls.filter(({ name, count }) => functions.some((f) => f.name === name && (count < f.least || count > f.most))), []);
     });
 
-    it(`has every function that this build or ${RUNNING_RELEASES.join(' or ')} calls`, { skip }, () => {
+    it('has every function that something calls', () => {
         const defined = new Set(functions.map((f) => f.name));
         const wanted = new Set([...called, ...functions.flatMap((f) => namedInSql(f.body))]);
         assert.deepEqual([...wanted].filter((name) => /_v\d+$/.test(name) && !defined.has(name)), []);

@@ -27,7 +27,7 @@ const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursi
 });
 for (const f of functions) f.callers = functions.filter((caller) => caller !== f && caller.calls.has(f.name));
 const ofPrograms = new Set(namedInC(readAll('app', /\.[ch]$/)));
-ofPrograms.add('dlq_replay_step_v2'); // hosts up to 0.9.0 call it
+ofPrograms.add('dlq_replay_step_v2'); // takes more than ten values
 const isEntry = (f) => ofPrograms.has(f.name) || f.callers.length === 0;
 const names = (wanted) => functions.filter(wanted).map((f) => f.name).sort();
 

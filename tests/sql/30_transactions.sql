@@ -41,19 +41,23 @@ begin
         v_d_acks := v_d_acks || split_part(v_one, '@', 1)::int;
         v_d_offs := v_d_offs || split_part(v_one, '@', 2)::bigint;
     end loop;
-    select * into r from queen.log_transaction_call_v2(
-        p_request, p_retry, p_kv::jsonb, p_kv_values,
-        array_fill('schedule'::text, array[cardinality(p_timers)]), array_fill('tq'::text, array[cardinality(p_timers)]), p_timers,
-        array_fill('p'::text, array[cardinality(p_timers)]), array_fill(3600000000::bigint, array[cardinality(p_timers)]),
-        array_fill('t'::bytea, array[cardinality(p_timers)]), array_fill(gen_random_uuid(), array[cardinality(p_timers)]),
-        array_fill(pg_temp.hash('t'), array[cardinality(p_timers)]), array_fill('t'::bytea, array[cardinality(p_timers)]),
-        v_queues, v_partitions, v_counts, v_hashes, array_fill(-1::bigint, array[cardinality(v_queues)]), v_blobs,
-        array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(null::uuid, array[cardinality(v_queues)]),
-        string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
-        v_ack_hashes, v_statuses, v_d_acks, v_d_offs, array_fill(gen_random_uuid(), array[cardinality(v_d_acks)]),
-        array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill(repeat('1', p_dead_bytes)::bytea, array[cardinality(v_d_acks)]),
-        array_fill('why'::text, array[cardinality(v_d_acks)]),
-        p_key_digests => p_keys, p_key_ids => array_fill(gen_random_uuid(), array[cardinality(p_keys)]));
+    select * into r from queen.log_transaction_call_v3(
+        p_request, p_retry, row(p_kv::jsonb, p_kv_values),
+        row(array_fill('schedule'::text, array[cardinality(p_timers)]), array_fill('tq'::text, array[cardinality(p_timers)]), p_timers,
+            array_fill('p'::text, array[cardinality(p_timers)]), array_fill(3600000000::bigint, array[cardinality(p_timers)]),
+            array_fill('t'::bytea, array[cardinality(p_timers)]), array_fill(gen_random_uuid(), array[cardinality(p_timers)]),
+            array_fill(pg_temp.hash('t'), array[cardinality(p_timers)]), null, null),
+        array_fill('t'::bytea, array[cardinality(p_timers)]),
+        row(v_queues, v_partitions, v_counts, v_hashes, array_fill(null::uuid, array[cardinality(v_queues)]),
+            array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(-1::bigint, array[cardinality(v_queues)]),
+            null, null, null, null, null, null, null, null, p_keys, array_fill(gen_random_uuid(), array[cardinality(p_keys)])),
+        v_blobs,
+        row(string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
+            v_ack_hashes, v_statuses, null, null, false),
+        row(v_d_acks, v_d_offs, array_fill(gen_random_uuid(), array[cardinality(v_d_acks)]),
+            array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill(repeat('1', p_dead_bytes)::bytea, array[cardinality(v_d_acks)]),
+            array_fill('why'::text, array[cardinality(v_d_acks)])),
+        p_positions => null, p_limits => null);
     outcome := r.outcome::jsonb;
     refusal := concat_ws(' ', r.state, r.error, r.detail);
     return next;

@@ -8,8 +8,8 @@ declare
 begin
     perform queen.definitions_apply_v1(c_queues, array_fill(text '{}', '{10}'), '{}', p_id,
                                        p_uptime_ms => 1000 - (select count(*) from queen.workers));
-    perform queen.worker_beat_v1(p_id, 'node', 'h', 'working', 1, 1, 0, c_queues,
-                                 array_fill(text 'g', '{10}'), '{}');
+    perform queen.worker_beat_v2(p_id, 'node', 'h', 'working', 1, 1, 0, c_queues,
+                                 array_fill(text 'g', '{10}'), '{}', '', '{}');
     update queen.workers set started_at = now() - interval '1 hour' where id = p_id;
 end $$;
 

@@ -1,4 +1,4 @@
--- What heartbeats name adds nothing to the cost of the job metrics. They come as a host of 0.8.0 sends them.
+-- What heartbeats name adds nothing to the cost of the job metrics.
 \ir helpers.psql
 select no_plan();
 
@@ -6,10 +6,10 @@ create function pg_temp.buffers(p_repeats int, p_leases int) returns int languag
 declare
     v_plan json;
 begin
-    perform queen.worker_beat_v1(w::text, 'test', 'h', 'working', 1, 1, 0, array_fill(text 'q', array[p_repeats]),
+    perform queen.worker_beat_v2(w::text, 'test', 'h', 'working', 1, 1, 0, array_fill(text 'q', array[p_repeats]),
                                  array_fill(text 'g', array[p_repeats]),
                                  array(select md5(w || ' ' || n) from generate_series(1, p_leases) as n)
-                                 || array(select 'lease' || n from generate_series(1, 10) as n))
+                                 || array(select 'lease' || n from generate_series(1, 10) as n), '', '{}')
     from generate_series(1, 2) as w;
     update queen.workers set seen_at = now() - interval '10 minutes';
     perform queen.metrics_jobs_v1(10);

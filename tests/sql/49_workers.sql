@@ -3,7 +3,7 @@
 select no_plan();
 
 create function pg_temp.beat(p_id text, p_queues text[], p_state text default 'working') returns void language sql as $$
-    select queen.worker_beat_v1(p_id, 'test', 'h', p_state, 1, 1, 1, p_queues, p_queues, '{}') $$;
+    select queen.worker_beat_v2(p_id, 'test', 'h', p_state, 1, 1, 1, p_queues, p_queues, '{}', '', '{}') $$;
 create function pg_temp.listed() returns text language sql as $$
     select string_agg(concat_ws(' ', w ->> 'id', w ->> 'state', w ->> 'queues'), '; ' order by w ->> 'id')
     from json_array_elements(queen.workers_list_v1('', 10, 0)::json -> 'workers') as w $$;
