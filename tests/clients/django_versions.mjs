@@ -1,6 +1,6 @@
 // The two forms of Django's tasks framework. Each is a few packages on top of the environment of Django 5.2.
 import { checkout, run } from '../lib/instance.mjs';
-import { pythonWith, recentPython } from './venv.mjs';
+import { pythonWith } from './venv.mjs';
 
 /** @typedef {{python: string, packages: string}} Django `packages` is a PYTHONPATH. */
 
@@ -20,15 +20,7 @@ async function withPackages(name) {
     return { python, packages };
 }
 
-/** Django 5.2 with the backport, on the system's Python. */
+/** Django 5.2 with the backport. */
 export const django5 = () => withPackages('django-tasks');
 
-/** The other packages are those of the older Python, and also work without their compiled parts.
- * @returns {Promise<Django | undefined>} nothing if no Python is recent enough */
-export async function django6() {
-    const python = await recentPython();
-    if (!python) return undefined;
-    const older = await withPackages('django-6');
-    const others = await run(older.python, ['-c', 'import site; print(site.getsitepackages()[0])']);
-    return { python, packages: `${older.packages}:${others.trim()}` };
-}
+export const django6 = () => withPackages('django-6');

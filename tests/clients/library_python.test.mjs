@@ -5,19 +5,18 @@ import { start } from '../e2e/ctl/program.mjs';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { COVERAGE_ENV } from '../libraries/coverage.mjs';
-import { pythonWith, recentPython } from './venv.mjs';
+import { pythonWith } from './venv.mjs';
 
 const python = await pythonWith('django');
-const ask = async (expression) => (await run(python, ['-c', `import site; print(${expression})`])).trim();
 
 describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     const context = useQueen();
 
-    async function unittest(t, module, program = python, path = []) {
+    async function unittest(t, module) {
         const { url, runDir } = context.instance;
-        const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program, env: {
+        const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program: python, env: {
             QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
-            PYTHONPATH: [`${checkout}/app/clients/python`, `${checkout}/tests/clients/libraries`, ...path].join(':'),
+            PYTHONPATH: `${checkout}/app/clients/python:${checkout}/tests/clients/libraries`,
             ...COVERAGE_ENV,
         } });
         t.after(() => tests.child.kill('SIGKILL'));
@@ -38,9 +37,5 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
 
     it("passes the tests of the worker's rules", (t) => unittest(t, ['test_worker_rules', 'test_polls', 'test_blocked_loop']));
 
-    it('passes test_eager_tasks.py', async (t) => {
-        const recent = await recentPython();
-        if (!recent) return t.skip('needs Python 3.12 or micromamba');
-        await unittest(t, 'test_eager_tasks', recent, [await ask('site.getsitepackages()[0]')]);
-    });
+    it('passes test_eager_tasks.py', (t) => unittest(t, 'test_eager_tasks'));
 });
