@@ -1,5 +1,8 @@
 # Build, tests and running of the product. `make help` lists the targets.
-CC      ?= cc
+# Debian 12's cc lacks C23, so deploy/install-dependencies.sh installs clang-22 there.
+ifeq ($(origin CC),default)
+CC      := $(shell cc -std=c23 -fsyntax-only -x c /dev/null 2>/dev/null && echo cc || echo clang-22)
+endif
 BUILD   ?= build
 CFLAGS  ?= -O2 -g
 # Warnings stop only a developer's checks: a newer compiler must not keep a user from building.
@@ -60,7 +63,7 @@ help:
 	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
 	@echo 'make all          build only; V=1 shows every command'
 	@echo 'make deps         install what is missing (root), or say what is missing'
-	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, ruff, flake8, phpcs and type checks; make cppcheck'
+	@echo 'make lint         clang-format, clang-tidy, shellcheck, ESLint, ruff, phpcs and type checks'
 	@echo 'make docs         docs/configuration.md from the table of settings'
 	@echo 'make revision     sql/revision, after a change of sql/functions'
 	@echo 'make clean        remove what was built; make purge: stop, and remove the run directory with its data'
@@ -132,7 +135,8 @@ run: run-deps
 up: run-deps
 	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh up
-reload: all
+reload: run-deps
+	@$(MAKE) --no-print-directory $(JOBS) all
 	@deploy/queen.sh reload
 down:
 	@deploy/queen.sh down
@@ -200,13 +204,6 @@ docs: all
 revision:
 	@export LC_ALL=C; sum=$$(cat sql/functions/*/*.sql | md5sum | cut -c 1-32) && read -r number old <sql/revision && \
 	if [ "$$sum" != "$$old" ]; then echo "$$((number + 1)) $$sum" >sql/revision; fi
-
-# ctuuninitvar takes every output parameter for a use.
-.PHONY: cppcheck
-cppcheck:
-	cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr \
-	    --suppress=missingIncludeSystem --suppress=ctuuninitvar --enable=warning,portability -D_GNU_SOURCE \
-	    --include=/usr/include/$$($(CC) -print-multiarch)/sys/queue.h -Iapp app
 
 .PHONY: clean purge
 clean:

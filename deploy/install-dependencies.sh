@@ -6,6 +6,8 @@
 # starting the services of the packages, and makes the system user queen. Not root: says what is
 # missing and how to install it, exit 1. Without apt: looks for the programs and libraries themselves,
 # and names those that are missing, exit 1.
+#
+# Debian's Node and Python are too old, so a purpose that needs them only checks their versions.
 set -euo pipefail
 
 oldest_libcurl=7.68 # for curl_multi_wakeup()
@@ -41,9 +43,7 @@ quick_packages=(
     jq
     libcmocka-dev
     libtap-parser-sourcehandler-pgtap-perl
-    nodejs
     pgbouncer
-    npm
     openssl
     php-cli
     php-fpm
@@ -52,12 +52,10 @@ quick_packages=(
 )
 test_packages=(
     "${quick_packages[@]}"
-    clang-format
-    clang-tidy
+    clang-format-22
+    clang-tidy-22
     faketime
-    flake8
     multiwatch
-    python3-venv
     shellcheck
     systemd
 )
@@ -67,19 +65,14 @@ client_packages=(
     awscli
     git
     iproute2
-    nodejs
-    npm
     php-cli
     php-symfony-amazon-sqs-messenger
     php-symfony-console
     php-symfony-framework-bundle
     php-symfony-yaml
-    python3-pip
-    python3-venv
 )
 failover_packages=(
     etcd-server
-    nodejs
     patroni
     python3-etcd
 )
@@ -98,19 +91,39 @@ quick) packages=("${build_packages[@]}" "${run_packages[@]}" "${quick_packages[@
 test) packages=("${build_packages[@]}" "${run_packages[@]}" "${test_packages[@]}") ;;
 failover) packages=("${build_packages[@]}" "${run_packages[@]}" "${failover_packages[@]}") ;;
 clients) packages=("${build_packages[@]}" "${run_packages[@]}" "${client_packages[@]}") ;;
-libraries) packages=(nodejs npm python3-pip python3-venv) ;;
+libraries) packages=() ;;
 package) packages=("${build_packages[@]}" "${packaging_packages[@]}") ;;
 systemd) packages=("${build_packages[@]}" "${packaging_packages[@]}" systemd-container) ;;
-container) packages=(buildah curl gcc libc6-dev mmdebstrap nodejs npm openssl postgresql procps python3-venv) ;;
+container) packages=(buildah curl gcc libc6-dev mmdebstrap openssl postgresql procps) ;;
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
 image-run) packages=("${run_packages[@]/%postgresql/postgresql-client}") ;;
-fuzz) packages=("${build_packages[@]}" clang libclang-rt-dev) ;;
+fuzz) packages=("${build_packages[@]}" clang-22 libclang-rt-22-dev) ;;
 roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)
     echo "usage: $0 [run|quick|test|clients|failover|libraries|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
+
+# require_languages [python]: Node, and Python if it is named.
+require_languages() {
+    local lacking=''
+    node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null || lacking='Node 26'
+    [ $# -eq 0 ] || python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null || lacking+="${lacking:+ and }Python 3.15"
+    [ -n "$lacking" ] || return 0
+    echo "This target needs $lacking on the PATH; make run does not." >&2
+    exit 1
+}
+
+case $purpose in
+quick | failover) require_languages ;;
+test | clients | libraries | container) require_languages python ;;
+esac
+
+# The Makefile makes the same choice.
+needs_clang() {
+    [[ -z ${CC:-} && " ${packages[*]} " == *' gcc '* ]] && command -v cc && ! cc -std=c23 -fsyntax-only -x c /dev/null
+} &>/dev/null
 
 has_apt() {
     command -v apt-get && command -v dpkg-query
@@ -138,7 +151,6 @@ evidence_of() {
     iproute2) echo program ip ;;
     libtap-*) echo program prove ;;
     nginx-light) echo program nginx ;;
-    nodejs) echo program node ;;
     php-cli) echo program php ;;
     php-codesniffer) echo program phpcs ;;
     php-symfony-*) echo program php ;;
@@ -151,7 +163,7 @@ evidence_of() {
     postgresql-*pgtap) echo file "$(pg_config --sharedir 2>/dev/null)/extension/pgtap.control" ;;
     tzdata) echo file /usr/share/zoneinfo/UTC ;;
     # These have no fixed place, and the broker runs without them.
-    ca-certificates | libclang-rt-dev | libjs-chart.js) ;;
+    ca-certificates | libclang-rt-*-dev | libjs-chart.js) ;;
     *) echo program "$1" ;;
     esac
 }
@@ -186,11 +198,10 @@ installed() {
 present() {
     case $1 in
     nginx-light) PATH=$PATH:/usr/sbin command -v nginx ;;
-    nodejs) command -v node && [ "$(node -p 'parseInt(process.versions.node)')" -ge 18 ] ;;
     php-fpm) PATH=$PATH:/usr/sbin compgen -c php-fpm ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres || postgres_on_path ;;
     chromium-headless-shell) command -v "$1" || { ! has_apt && command -v chromium; } ;;
-    clang-format | clang-tidy | curl | jq | make | npm | multiwatch | spawn-fcgi) command -v "$1" ;;
+    clang-* | curl | jq | make | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) installed "$1" ;;
     esac >/dev/null 2>&1
 }
@@ -214,9 +225,13 @@ postgres_on_path() {
 
 missing=()
 find_missing() {
-    local package version
+    local package version wanted=("${packages[@]}")
+    if needs_clang; then
+        wanted+=(clang-22)
+        [[ $purpose != test && $purpose != quick ]] || wanted+=(libclang-rt-22-dev) # for the sanitizers
+    fi
     missing=()
-    for package in "${packages[@]}"; do
+    for package in "${wanted[@]}"; do
         present "$package" || missing+=("$package")
     done
     [[ $purpose == test || $purpose == quick ]] || return 0
@@ -234,7 +249,7 @@ name_missing() {
         case $package in
         gcc) name+='; the libraries cannot be checked without it' ;;
         libcurl4-openssl-dev) name+=", version $oldest_libcurl or later" ;;
-        nodejs) name+=', version 18 or later' ;;
+        clang-22) name+=', or a cc that accepts -std=c23' ;;
         postgresql) name+=' with initdb, version 14 or later, on the PATH' ;;
         esac
         echo "  $kind ${library:+lib$library with its header }$name (Debian's $package)"
@@ -258,13 +273,12 @@ fi
 if [ ${#missing[@]} -gt 0 ]; then
     # shellcheck source=deploy/apt-install.sh
     . "$(dirname "$0")/apt-install.sh"
-    # The server comes first, because its version decides which pgTAP is needed.
-    if [ "${missing[-1]}" = postgresql-pgtap ]; then
-        apt_install_stopped "${missing[@]:0:${#missing[@]}-1}"
+    # A second round installs what depends on the first: the server's pgTAP, and clang if gcc lacks C23.
+    [ "${missing[-1]}" != postgresql-pgtap ] || unset 'missing[-1]'
+    for _ in first second; do
+        [ ${#missing[@]} -eq 0 ] || apt_install_stopped "${missing[@]}"
         find_missing
-    fi
-    apt_install_stopped "${missing[@]}"
-    find_missing
+    done
     if [ ${#missing[@]} -gt 0 ]; then
         echo "still missing after the installation: ${missing[*]}" >&2
         exit 1

@@ -29,7 +29,7 @@ describe('checks', () => {
         ['unquoted', '#!/bin/sh\nls $1\n', /SC2086/],
         ['weak.test.mjs', "import assert from 'node:assert';\nassert.ok(process.x >= 0);\n", /null >= 0 is true/],
         ['undefined.py', 'print(missing)\n', /F821/],
-        ['long.py', `x = '${'x'.repeat(135)}'\n`, /E501 line too long \(141 > 140/],
+        ['long.py', `x = '${'x'.repeat(135)}'\n`, /E501 Line too long \(141 > 140/],
         ['sql/functions/long.sql', `${'-'.repeat(100)}\n${'-'.repeat(101)}\n`, /^(?![^]*long\.sql:1:)[^]*long\.sql:2: longer than 100 columns/],
         ['syntax.php', '<?php\n\necho (;\n', /Errors parsing/],
         ['loose.php', '<?php\n\necho 1;\n', /RequireStrictTypes/, withoutPhpcs],
@@ -84,7 +84,7 @@ describe('checks', () => {
     it('lint fails without a linter', async () => {
         const PATH = fs.mkdtempSync(path.join(directory, 'path-'));
         await run('sh', ['-c', 'for name in make pg_config sh; do ln -s "$(command -v $name)" "$0"; done', PATH]);
-        await assert.rejects(lint([write('any.h', '')], { PATH }), /clang-format is not installed/);
+        await assert.rejects(lint([write('any.h', '')], { PATH }), /clang-format-22 is not installed/);
     });
 
     for (const [source, cause, makeHistory] of [

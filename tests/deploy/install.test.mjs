@@ -37,9 +37,9 @@ describe('an installed Queen', () => {
         const input = fs.readFileSync(`${checkout}/deploy/install-dependencies.sh`);
         const missing = (purpose) => spawnSync('bash', ['-s', purpose], { ...options, input }).stderr;
         assert.match(missing('test'), /cmocka.*pgtap/);
-        assert.match(missing('test'), /flake8.*shellcheck/);
+        assert.match(missing('test'), /faketime.*shellcheck/);
         assert.match(missing('quick'), /cmocka.*pgtap/);
-        assert.doesNotMatch(missing('quick'), /flake8|faketime|shellcheck|codesniffer/);
+        assert.doesNotMatch(missing('quick'), /faketime|shellcheck|codesniffer/);
         assert.doesNotMatch(missing('run'), /cmocka|pgtap/);
         const declared = fs.readFileSync(`${checkout}/deploy/debian/control`, 'utf8');
         assert.deepEqual(missing('run').match(/\S+-dev/g).filter((name) => name !== 'libc6-dev' && !declared.includes(name)), []);

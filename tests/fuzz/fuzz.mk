@@ -5,7 +5,7 @@ FUZZ_TARGETS ?= $(basename $(notdir $(wildcard tests/fuzz/*.c)))
 .PHONY: fuzz
 fuzz:
 	@deploy/install-dependencies.sh fuzz
-	+@$(MAKE) --no-print-directory CC=clang WARN= SANITIZE=fuzzer-no-link,address,undefined BUILD=build-fuzz $(FUZZ_TARGETS:%=fuzz-%)
+	+@$(MAKE) --no-print-directory CC=clang-22 WARN= SANITIZE=fuzzer-no-link,address,undefined BUILD=build-fuzz $(FUZZ_TARGETS:%=fuzz-%)
 
 .PRECIOUS: $(BUILD)/fuzz/%
 $(BUILD)/fuzz/%: $(BUILD)/tests/fuzz/%.o $(BUILD)/libqueen.a

@@ -1,21 +1,10 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const TOO_NEW = "Debian 12's Node 18 lacks it.";
-const NEWER_GLOBALS = ['crypto', 'CustomEvent', 'File'];
-const NEWER_METHODS = ['isWellFormed', 'toReversed', 'toSorted', 'toSpliced', 'toWellFormed'];
-
 export default [
     js.configs.recommended,
     { rules: { eqeqeq: ['error', 'smart'], 'no-var': 'error', 'prefer-const': 'error', 'no-unused-vars': ['error', { ignoreRestSiblings: true }] } },
-    {
-        files: ['**/*.mjs'],
-        languageOptions: { globals: globals.node },
-        rules: {
-            'no-restricted-globals': ['error', ...NEWER_GLOBALS.map((name) => ({ name, message: TOO_NEW }))],
-            'no-restricted-properties': ['error', ...NEWER_METHODS.map((property) => ({ property, message: TOO_NEW }))],
-        },
-    },
+    { files: ['**/*.mjs'], languageOptions: { globals: globals.node } },
     { files: ['nginx/**/*.js', 'tests/dashboard/**/*.mjs'], languageOptions: { globals: globals.browser } },
     {
         files: ['app/clients/node/**/*.mjs'],

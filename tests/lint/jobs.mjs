@@ -28,6 +28,7 @@ const NODE_IMPORTS_CONFIG = 'tests/lint/node_imports.config.mjs';
 const PYTHON_PACKAGE = 'app/clients/python';
 const PYTHON_CONFIG = `${PYTHON_PACKAGE}/pyproject.toml`;
 const PYTHON_LINTERS = 'tests/clients/requirements/lint.txt';
+const RUFF_CONFIG = 'tests/lint/scripts.ruff.toml';
 const PROGRAM_FOLDERS = ['tests/node_modules/.bin', 'tests/lint/node_modules/.bin', 'build/python-linters'];
 const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
 const SQL_WIDTH = 100;
@@ -57,7 +58,7 @@ function linters(exempt, released) {
     /** The static analyzer takes most of the time, and has passed what is released. @type {(file: string) => string[]} */
     const tidyChecks = (file) => (tidyInputs(file).every((input) => isHeader(input) || released.has(input)) ? ['--checks=-clang-analyzer-*'] : []);
     return [{
-        program: 'clang-format',
+        program: 'clang-format-22',
         checks: named(/\.[ch]$/),
         options: (files) => ['--dry-run', '-Werror', ...files],
         inputs: (file) => [file, ...configurationsAbove(file, '.clang-format')],
@@ -106,10 +107,11 @@ function linters(exempt, released) {
         env: { PYTHONPATH: path.resolve(PYTHON_PACKAGE) },
         inputs: (file) => [file, PYTHON_CONFIG, PYTHON_LINTERS],
     }, {
-        program: 'flake8',
+        program: 'ruff',
+        name: 'ruff check of scripts',
         checks: (file) => file.endsWith('.py') && !isInPythonPackage(file),
-        options: (files) => ['--isolated', '--max-line-length', '140', ...files],
-        inputs: (file) => [file],
+        options: (files) => ['check', '--no-cache', '--output-format=concise', '--config', RUFF_CONFIG, ...files],
+        inputs: (file) => [file, RUFF_CONFIG, PYTHON_LINTERS],
     }, {
         program: 'php',
         checks: named(/\.php$/),
@@ -128,7 +130,7 @@ function linters(exempt, released) {
         options: (files) => [AWK_LONG_LINES, ...files],
         inputs: (file) => [file],
     }, {
-        program: 'clang-tidy',
+        program: 'clang-tidy-22',
         checks: named(/\.c$/),
         options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c23', ...C_FLAGS],
         inputs: tidyInputs,
