@@ -201,7 +201,7 @@ present() {
     php-fpm) PATH=$PATH:/usr/sbin compgen -c php-fpm ;;
     postgresql) [[ $purpose == run && -n ${QUEEN_DATABASE_URL:-} ]] || newest_postgres || postgres_on_path ;;
     chromium-headless-shell) command -v "$1" || { ! has_apt && command -v chromium; } ;;
-    clang-* | curl | jq | make | multiwatch | spawn-fcgi) command -v "$1" ;;
+    curl | jq | make | multiwatch | spawn-fcgi) command -v "$1" ;;
     *) installed "$1" ;;
     esac >/dev/null 2>&1
 }

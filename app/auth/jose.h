@@ -1,14 +1,10 @@
-/* The encodings that tokens and key sets share: base64url and JSON objects. */
+/* The JSON objects of tokens and key sets. */
 #ifndef AUTH_JOSE_H
 #define AUTH_JOSE_H
 
 #include "base/buf.h"
 
 #include <json-c/json_object.h>
-
-/* Base64url without padding (RFC 7515, section 2). Both append to out. */
-[[nodiscard]] bool jose_decode(struct slice text, struct buf *out);
-void jose_encode(struct slice bytes, struct buf *out);
 
 /* NULL unless the text is one JSON object. Release the result with json_object_put(). */
 json_object *jose_parse(struct slice text);

@@ -3,6 +3,7 @@
 
 #include "auth/accepted.h"
 #include "auth/jose.h"
+#include "wire/base64.h"
 
 #include <errno.h>
 #include <openssl/core_names.h>
@@ -167,7 +168,7 @@ static BIGNUM *jwk_number(json_object *jwk, const char *name)
 {
     struct buf bytes = {0};
     BIGNUM *number = NULL;
-    if (jose_decode(jose_member(jwk, name), &bytes))
+    if (base64url_decode(jose_member(jwk, name), &bytes))
         number = BN_bin2bn((const uint8_t *)bytes.p, (int)bytes.n, NULL);
     buf_free(&bytes);
     return number;
@@ -199,7 +200,8 @@ static EVP_PKEY *jwk_ec(json_object *jwk, struct slice curve)
     struct buf point = {0};
     EVP_PKEY *material = NULL;
     buf_putc(&point, POINT_CONVERSION_UNCOMPRESSED);
-    if (jose_decode(jose_member(jwk, "x"), &point) && jose_decode(jose_member(jwk, "y"), &point)) {
+    if (base64url_decode(jose_member(jwk, "x"), &point) &&
+        base64url_decode(jose_member(jwk, "y"), &point)) {
         OSSL_PARAM parameters[] = {
             OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME, group, 0),
             OSSL_PARAM_construct_octet_string(OSSL_PKEY_PARAM_PUB_KEY, point.p, point.n),
@@ -215,7 +217,7 @@ static EVP_PKEY *jwk_ed25519(json_object *jwk)
 {
     struct buf point = {0};
     EVP_PKEY *material = NULL;
-    if (jose_decode(jose_member(jwk, "x"), &point))
+    if (base64url_decode(jose_member(jwk, "x"), &point))
         material = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, (uint8_t *)point.p, point.n);
     buf_free(&point);
     return material;

@@ -7,6 +7,7 @@
 #include "auth/roles.h"
 #include "auth/tenant_id.h"
 #include "base/logger.h"
+#include "wire/base64.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 
@@ -40,7 +41,7 @@ const char *token_verdict_text(enum token_verdict verdict)
 static json_object *token_decode_object(struct slice part)
 {
     struct buf json = {0};
-    json_object *object = jose_decode(part, &json) ? jose_parse(buf_slice(&json)) : NULL;
+    json_object *object = base64url_decode(part, &json) ? jose_parse(buf_slice(&json)) : NULL;
     buf_free(&json);
     return object;
 }
@@ -74,7 +75,7 @@ static enum token_verdict token_check_signature(const struct settings *settings,
     if (!token_algorithm_allowed(settings, algorithm))
         return TOKEN_BAD_ALGORITHM;
     struct buf signature = {0};
-    bool decoded = jose_decode(encoded, &signature);
+    bool decoded = base64url_decode(encoded, &signature);
     enum token_verdict verdict = decoded ? TOKEN_UNKNOWN_KEY : TOKEN_BAD_SIGNATURE;
     enum token_verdict mismatch =
         algorithm->key_type == KEY_SECRET ? TOKEN_BAD_SIGNATURE : TOKEN_OTHER_KEY;

@@ -12,6 +12,7 @@
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
+#include "wire/base64.h"
 #include "wire/typed.h"
 
 #include <getopt.h>
@@ -141,13 +142,14 @@ static bool mint_sign(const struct settings *settings, const struct key_set *key
         strcmp(settings->jwt_algorithm, "auto") == 0 ? "HS256" : settings->jwt_algorithm;
     struct buf header = {0}, mac = {0};
     buf_printf(&header, "{\"alg\":\"%s\",\"typ\":\"JWT\"}", name);
-    jose_encode(buf_slice(&header), token);
+    base64url_encode(buf_slice(&header), token);
     buf_putc(token, '.');
-    jose_encode(slice_of(json_object_to_json_string_ext(claims, JSON_C_TO_STRING_PLAIN)), token);
+    base64url_encode(slice_of(json_object_to_json_string_ext(claims, JSON_C_TO_STRING_PLAIN)),
+                     token);
     bool done = signature_mac(signature_algorithm(slice_of(name)), keys->keys[0].material,
                               buf_slice(token), &mac);
     buf_putc(token, '.');
-    jose_encode(buf_slice(&mac), token);
+    base64url_encode(buf_slice(&mac), token);
     buf_free(&header);
     buf_free(&mac);
     return done || err_set(err, "OpenSSL cannot sign with %s", name);

@@ -1,6 +1,8 @@
 /* The checksum by which the database records a file of sql/. */
 #include "ctl/sql_files.h"
 
+#include "wire/hex.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <xxhash.h>
@@ -9,6 +11,8 @@ void sql_file_checksum(const char *text, char out[SQL_CHECKSUM_SIZE])
 {
     XXH128_canonical_t digest;
     XXH128_canonicalFromHash(&digest, XXH3_128bits(text, strlen(text)));
-    for (size_t i = 0; i < sizeof digest.digest; i++)
-        (void)snprintf(out + 2 * i, 3, "%02x", digest.digest[i]);
+    struct buf hex = {};
+    hex_encode(digest.digest, sizeof digest.digest, &hex);
+    (void)snprintf(out, SQL_CHECKSUM_SIZE, "%.*s", (int)hex.n, hex.p);
+    buf_free(&hex);
 }

@@ -10,4 +10,8 @@
 /* Appends the text. */
 void base64_encode(struct slice bytes, struct buf *out);
 
+/* The same for base64url without padding (RFC 7515, section 2). An empty text is refused. */
+[[nodiscard]] bool base64url_decode(struct slice text, struct buf *out);
+void base64url_encode(struct slice bytes, struct buf *out);
+
 #endif

@@ -1,7 +1,12 @@
 /* Recognises a byte order mark, and converts UTF-16 as its bytes arrive. */
 #include "wire/text_decoder.h"
 
-enum { HIGH_SURROGATE = 0xd800, LOW_SURROGATE = 0xdc00, SURROGATE_MASK = 0xfc00 };
+#include "base/err.h"
+
+#include <errno.h>
+#include <iconv.h>
+
+static constexpr char NEVER_IN_UTF8 = '\xff';
 
 /* Returns the length of the mark. The encoding stays unknown while more bytes could change it. */
 static size_t decoder_detect(struct text_decoder *decoder, struct slice raw, bool last)
@@ -31,39 +36,29 @@ static size_t decoder_detect(struct text_decoder *decoder, struct slice raw, boo
     return 0;
 }
 
-static uint32_t decoder_unit(const struct text_decoder *decoder, const char *p)
-{
-    bool big = decoder->encoding == TEXT_UTF16_BE;
-    return (uint32_t)(uint8_t)p[!big] << 8 | (uint8_t)p[big];
-}
-
-static void code_point_write(struct buf *out, uint32_t code)
-{
-    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    int more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    buf_putc(out, (char)(leads[more] | code >> 6 * more));
-    while (more-- > 0)
-        buf_putc(out, (char)(0x80 | (code >> 6 * more & 0x3f)));
-}
-
 /* Converts whole characters from `at` on, and returns where they end. */
 static size_t decoder_convert(const struct text_decoder *decoder, struct slice raw, size_t at,
                               struct buf *out)
 {
-    for (; at + 2 <= raw.n; at += 2) {
-        uint32_t code = decoder_unit(decoder, raw.p + at);
-        if ((code & SURROGATE_MASK) == HIGH_SURROGATE) {
-            if (raw.n - at < 4)
-                break;
-            uint32_t low = decoder_unit(decoder, raw.p + at + 2);
-            if ((low & SURROGATE_MASK) == LOW_SURROGATE) {
-                code = 0x10000 + ((code - HIGH_SURROGATE) << 10) + (low - LOW_SURROGATE);
-                at += 2;
-            }
-        }
-        code_point_write(out, code);
+    iconv_t converter =
+        iconv_open("UTF-8", decoder->encoding == TEXT_UTF16_BE ? "UTF-16BE" : "UTF-16LE");
+    if ((intptr_t)converter == -1)
+        die("cannot convert UTF-16: %s", strerror(errno));
+    char *from = (char *)raw.p + at;
+    size_t left = raw.n - at;
+    size_t room = left / 2 * 3; /* a unit becomes at most three bytes */
+    buf_reserve(out, room + 1);
+    char *to = out->p + out->n;
+    while (iconv(converter, &from, &left, &to, &room) == (size_t)-1 && errno == EILSEQ) {
+        /* A lone surrogate. */
+        *to++ = NEVER_IN_UTF8;
+        room--;
+        from += 2;
+        left -= 2;
     }
-    return at;
+    out->n = (size_t)(to - out->p);
+    (void)iconv_close(converter);
+    return raw.n - left;
 }
 
 void text_decode(struct text_decoder *decoder, struct buf *text, size_t from, bool last)
@@ -86,7 +81,7 @@ void text_decode(struct text_decoder *decoder, struct buf *text, size_t from, bo
         at = decoder_convert(decoder, buf_slice(&raw), at, text);
     }
     if (last && at < raw.n)
-        buf_putc(text, '\xff'); /* the text ends inside a character */
+        buf_putc(text, NEVER_IN_UTF8); /* the text ends inside a character */
     decoder->held_count = last ? 0 : raw.n - at;
     if (decoder->held_count > 0)
         memcpy(decoder->held, raw.p + at, decoder->held_count);

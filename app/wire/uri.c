@@ -3,6 +3,7 @@
 
 #include "wire/input.h"
 
+#include <openssl/crypto.h>
 #include <stdckdint.h>
 
 void uri_split(struct slice target, struct slice *path, struct slice *query)
@@ -18,10 +19,7 @@ void uri_split(struct slice target, struct slice *path, struct slice *query)
 
 static int uri_hex(char c)
 {
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c = (char)(c | 0x20);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    return OPENSSL_hexchar2int((uint8_t)c);
 }
 
 /* The first malformed escape at or behind p, or NULL. */

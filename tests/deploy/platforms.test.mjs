@@ -1,4 +1,4 @@
-// Building on other systems than the one that runs the tests: without apt, with an old libcurl, and with a compiler that warns.
+// Building on other systems than the one that runs the tests: without apt, with an old libcurl, compiler, Node or Python, and with a compiler that warns.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -49,6 +49,53 @@ describe('without apt', () => {
     it('a missing compiler does not make every library look missing', () => {
         assert.deepEqual(check(['cc']), { status: 1, missing: ["program cc; the libraries cannot be checked without it (Debian's gcc)"] });
     });
+});
+
+/* A PATH on which these programs are scripts with the given text. */
+function pathWith(scripts) {
+    const bin = fs.mkdtempSync(`${scratch}/bin-`);
+    for (const [name, text] of Object.entries(scripts)) fs.writeFileSync(`${bin}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    return `${bin}:${process.env.PATH}`;
+}
+
+const install = (purpose, PATH) => spawnSync(`${checkout}/deploy/install-dependencies.sh`, [purpose], { env: { PATH }, encoding: 'utf8' });
+
+describe('the compiler', () => {
+    const WITHOUT_C23 = 'case "$*" in *-std=c23*) exit 1 ;; esac';
+    const chosen = (env) => run('make', ['-s', '-C', checkout, '--eval=compiler: ; @echo $(CC)', 'compiler'], { env });
+
+    it('is cc if that accepts C23, and otherwise clang-22, unless CC names one', async () => {
+        assert.equal(await chosen({ PATH: pathWith({ cc: '' }) }), 'cc\n');
+        assert.equal(await chosen({ PATH: pathWith({ cc: WITHOUT_C23 }) }), 'clang-22\n');
+        assert.equal(await chosen({ PATH: pathWith({ cc: WITHOUT_C23 }), CC: 'mine' }), 'mine\n');
+    });
+
+    it('is missing only where cc lacks C23', () => {
+        // As an ordinary user, with every package but clang-22.
+        const system = { 'id': 'echo 1000', 'dpkg-query': 'case "$*" in *clang-22) exit 1 ;; esac; echo installed' };
+        assert.equal(install('run', pathWith({ ...system, cc: '' })).status, 0);
+        assert.match(install('run', pathWith({ ...system, cc: WITHOUT_C23 })).stderr, /^Missing packages: clang-22$/m);
+    });
+});
+
+describe('an older Node or Python', () => {
+    const OLD = {
+        node: `exec '${process.execPath}' --import 'data:text/javascript,Object.defineProperty(process.versions,"node",{value:"24.9.0"})' "$@"`,
+        python3: 'exit 1',
+    };
+
+    for (const [purpose, old, needed] of [
+        ['quick', ['node', 'python3'], 'Node 26'],
+        ['test', ['python3'], 'Python 3.15'],
+        ['libraries', ['node', 'python3'], 'Node 26 and Python 3.15'],
+    ]) {
+        it(`is named in one line for the purpose ${purpose}`, () => {
+            const { status, stdout, stderr } = install(purpose, pathWith(Object.fromEntries(old.map((name) => [name, OLD[name]]))));
+            assert.deepEqual([status, stdout, stderr], [1, '', `This target needs ${needed} on the PATH; make run does not.\n`]);
+        });
+    }
+
+    it('does not keep the broker from running', () => assert.equal(install('run', pathWith(OLD)).status, 0));
 });
 
 describe('the oldest libcurl', () => {

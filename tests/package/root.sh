@@ -21,11 +21,15 @@ in_root() {
 
 # bootstrap_root SUITE ROOT: only the essential packages and apt, from the mirror that this machine uses.
 bootstrap_root() {
-    local mirror
+    local mirror security
     # shellcheck disable=SC2016
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
     unshare --mount --propagation private debootstrap --variant=minbase "$1" "$2" \
         "${mirror:?apt knows no Debian mirror: run apt-get update}" || return
+    # As on an installed system. Debian 12 has clang-22 only there.
+    # shellcheck disable=SC2016
+    security=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian-Security' | sed -n 1p)
+    [ -z "$security" ] || echo "deb $security $1-security main" >>"$2/etc/apt/sources.list"
     cp /etc/hosts "$2/etc/hosts"
     apt-config dump | grep -E '^Acquire::(Check-|https?::Proxy)' >"$2/etc/apt/apt.conf.d/90host" || true
     echo force-unsafe-io >"$2/etc/dpkg/dpkg.cfg.d/test"

@@ -2,6 +2,7 @@
 #include "worker/access/change_ids.h"
 
 #include "log/txn_hash.h"
+#include "wire/hex.h"
 #include "wire/input.h"
 #include "wire/json_write.h"
 
@@ -9,8 +10,7 @@ static void hash_write(struct buf *out, struct slice transaction_id)
 {
     struct txn_hash hash = txn_hash_of(transaction_id);
     buf_putc(out, '"');
-    for (size_t i = 0; i < TXN_HASH_SIZE; i++)
-        buf_printf(out, "%02x", hash.bytes[i]);
+    hex_encode(hash.bytes, TXN_HASH_SIZE, out);
     buf_putc(out, '"');
 }
 

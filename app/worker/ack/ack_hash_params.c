@@ -2,6 +2,7 @@
 #include "worker/ack/ack_hash_params.h"
 
 #include "wire/base64.h"
+#include "wire/hex.h"
 #include "wire/json_write.h"
 #include "worker/ack/ack_offsets.h"
 
@@ -22,8 +23,7 @@ static void ack_key_write(struct buf *json, const struct ack_item *item)
 {
     struct txn_hash key = ack_item_key(item);
     buf_putc(json, '"');
-    for (size_t at = 0; at < TXN_HASH_SIZE; at++)
-        buf_printf(json, "%02x", key.bytes[at]);
+    hex_encode(key.bytes, TXN_HASH_SIZE, json);
     BUF_PUT_LITERAL(json, "\":");
 }
 

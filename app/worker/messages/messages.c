@@ -4,6 +4,7 @@
 
 #include "log/job_id.h"
 #include "log/txn_hash.h"
+#include "wire/hex.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/call/admin.h"
@@ -102,8 +103,7 @@ static void message_write_identity(struct buf *body, const struct frame *f)
     json_write_uuid(body, &f->message_id);
     message_write_member(body, "transactionId", f->transaction_id);
     BUF_PUT_LITERAL(body, ",\"txnHash\":\"");
-    for (size_t i = 0; i < TXN_HASH_SIZE; i++)
-        buf_printf(body, "%02x", hash.bytes[i]);
+    hex_encode(hash.bytes, TXN_HASH_SIZE, body);
     buf_putc(body, '"');
 }
 

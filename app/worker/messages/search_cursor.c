@@ -38,14 +38,6 @@ static struct txn_hash cursor_checksum(struct slice identity, struct slice conte
     return hash;
 }
 
-/* Exchanges the characters in which base64 and base64url differ. */
-static void alphabet_change(struct buf *text, size_t start, const char from[2], const char to[2])
-{
-    for (size_t i = start; i < text->n; i++)
-        if (text->p[i] == from[0] || text->p[i] == from[1])
-            text->p[i] = to[text->p[i] == from[1]];
-}
-
 static void place_write(const struct search_place *place, struct buf *out)
 {
     buf_put(out, place->queue_id.bytes, sizeof place->queue_id.bytes);
@@ -75,11 +67,7 @@ void search_cursor_write(const struct search_cursor *cursor, struct slice identi
         timer_place_write(&cursor->timers, &bytes);
     struct txn_hash checksum = cursor_checksum(identity, buf_slice(&bytes));
     buf_put(&bytes, checksum.bytes, CHECKSUM_BYTES);
-    size_t start = out->n;
-    base64_encode(buf_slice(&bytes), out);
-    alphabet_change(out, start, "+/", "-_");
-    while (out->p[out->n - 1] == '=')
-        out->n--;
+    base64url_encode(buf_slice(&bytes), out);
     buf_free(&bytes);
 }
 
@@ -142,14 +130,9 @@ static bool cursor_parse(struct slice bytes, struct slice identity, struct searc
 bool search_cursor_read(struct slice text, struct slice identity, struct arena *arena,
                         struct search_cursor *out, struct err *err)
 {
-    struct buf padded = {0}, bytes = {0};
-    buf_put_slice(&padded, text);
-    alphabet_change(&padded, 0, "-_", "+/");
-    while (padded.n % 4 != 0)
-        buf_putc(&padded, '=');
-    bool valid = base64_decode(buf_slice(&padded), &bytes) &&
+    struct buf bytes = {};
+    bool valid = base64url_decode(text, &bytes) &&
                  cursor_parse(arena_copy(arena, buf_slice(&bytes)), identity, out);
-    buf_free(&padded);
     buf_free(&bytes);
     return valid || err_set(err, "cursor is damaged or belongs to another search: send the `next` "
                                  "of the last answer with the same parameters");

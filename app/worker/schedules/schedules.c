@@ -80,8 +80,7 @@ static void cursor_write(struct slice queue, struct slice key, struct buf *body)
     const struct slice parts[] = {scope_plain_name(queue), SLICE_LITERAL("\0"), key};
     buf_putc(body, '"');
     for (size_t part = 0; part < sizeof parts / sizeof *parts; part++)
-        for (size_t i = 0; i < parts[part].n; i++)
-            buf_printf(body, "%02x", (unsigned char)parts[part].p[i]);
+        hex_encode(parts[part].p, parts[part].n, body);
     buf_putc(body, '"');
 }
 

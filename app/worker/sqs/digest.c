@@ -2,6 +2,8 @@
  * hashing a small message. */
 #include "worker/sqs/digest.h"
 
+#include "wire/hex.h"
+
 #include <openssl/evp.h>
 #include <openssl/provider.h>
 
@@ -44,16 +46,10 @@ void sqs_digest_add(enum sqs_digest kind, struct slice bytes)
 
 void sqs_digest_end(enum sqs_digest kind, struct buf *out)
 {
-    static const char digits[] = "0123456789abcdef";
     unsigned char bytes[EVP_MAX_MD_SIZE];
     unsigned count = 0;
     digest_check(kind, EVP_DigestFinal_ex(contexts[kind], bytes, &count) == 1);
-    char text[2 * EVP_MAX_MD_SIZE];
-    for (size_t i = 0; i < count; i++) {
-        text[2 * i] = digits[bytes[i] >> 4];
-        text[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    buf_put(out, text, 2 * (size_t)count);
+    hex_encode(bytes, count, out);
 }
 
 void sqs_digest_write(enum sqs_digest kind, struct slice bytes, struct buf *out)

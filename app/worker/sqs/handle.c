@@ -2,8 +2,8 @@
  * Other hosts and later releases read them, so a new layout needs a new version. */
 #include "worker/sqs/handle.h"
 
-#include "auth/jose.h"
 #include "log/txn_hash.h"
+#include "wire/base64.h"
 
 #include <endian.h>
 
@@ -39,7 +39,7 @@ void sqs_handle_write(const struct sqs_handle *handle, struct slice queue, struc
     buf_put_slice(&bytes, handle->transaction_id);
     struct txn_hash checksum = txn_hash_of(buf_slice(&bytes));
     buf_put(&bytes, checksum.bytes, CHECKSUM_SIZE);
-    jose_encode((struct slice){bytes.p + start, bytes.n - start}, out);
+    base64url_encode((struct slice){bytes.p + start, bytes.n - start}, out);
     buf_free(&bytes);
 }
 
@@ -71,7 +71,8 @@ bool sqs_handle_read(struct slice text, struct slice queue, struct arena *arena,
 {
     struct buf bytes = {0};
     size_t start = handle_begin(&bytes, queue, text.n);
-    bool valid = jose_decode(text, &bytes) && handle_unpack(buf_slice(&bytes), start, arena, out);
+    bool valid =
+        base64url_decode(text, &bytes) && handle_unpack(buf_slice(&bytes), start, arena, out);
     buf_free(&bytes);
     return valid;
 }

@@ -1,7 +1,7 @@
 /* What the claims of a signed token make of its caller, under each of the claim settings. */
 #include "auth/token.h"
+#include "wire/base64.h"
 
-#include "auth/jose.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,13 +46,13 @@ static enum token_verdict verify(const char *members)
     for (size_t i = 0; i < claims.n; i++)
         if (claims.p[i] == '\'')
             claims.p[i] = '"';
-    jose_encode(SLICE_LITERAL("{\"alg\":\"HS256\",\"kid\":\"clé\"}"), &text);
+    base64url_encode(SLICE_LITERAL("{\"alg\":\"HS256\",\"kid\":\"clé\"}"), &text);
     buf_putc(&text, '.');
-    jose_encode(buf_slice(&claims), &text);
+    base64url_encode(buf_slice(&claims), &text);
     assert_true(signature_mac(signature_algorithm(SLICE_LITERAL("HS256")), keys.keys[0].material,
                               buf_slice(&text), &mac));
     buf_putc(&text, '.');
-    jose_encode(buf_slice(&mac), &text);
+    base64url_encode(buf_slice(&mac), &text);
     enum token_verdict verdict =
         token_verify(&settings, &keys, buf_slice(&text), 0, &arena, &token);
     buf_free(&claims);

@@ -32,9 +32,10 @@ static void vectors_of_the_rfc(void **)
 
 static void what_is_not_base64_is_refused(void **)
 {
-    static const char *const bad[] = {
-        "Z",     "Zg",   "Zg=",  "Zg===",      "====", "=Zg=", "Zg==Zg==", "Zm9v\n",
-        "Zm 9v", "Zm-v", "Zm_v", "Z\xc3\xa9=", "Zh==", "Zm9=", "Z==="};
+    static const char *const bad[] = {"Z",    "Zg",         "Zg=",          "Zg===",    "====",
+                                      "=Zg=", "Zg==Zg==",   "Zm9v\n",       "Zm 9v",    "Zm-v",
+                                      "Zm_v", "Z\xc3\xa9=", "Zh==",         "Zm9=",     "Z===",
+                                      "    ", "    Zm9v",   "Zm9v\r\n\r\n", "Zm9v----", "Z=9v"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         struct buf out = {0};
         BUF_PUT_LITERAL(&out, "before");

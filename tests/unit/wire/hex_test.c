@@ -29,8 +29,19 @@ static void refuses(void **)
     assert_false(hex_decode(SLICE_LITERAL(":@`G"), out));
 }
 
+static void encodes_in_lower_case(void **)
+{
+    struct buf out = {};
+    BUF_PUT_LITERAL(&out, "X");
+    hex_encode(NULL, 0, &out);
+    hex_encode("\x00\x9a\xff", 3, &out);
+    assert_true(slice_is(buf_slice(&out), "X009aff"));
+    buf_free(&out);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(decodes), cmocka_unit_test(refuses)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(decodes), cmocka_unit_test(refuses),
+                                       cmocka_unit_test(encodes_in_lower_case)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
