@@ -4,7 +4,8 @@
 #   up      starts it in the background; says so when it is up already
 #   run     starts it, stays until Ctrl-C or TERM, stops it
 #   serve   as run, for containers: logs on stdout, and waits for the database
-#   reload  gives it the current programs and settings file, without an outage
+#   reload  gives it the current programs and settings file, without an outage;
+#           in a checkout, it restarts if the new schema does not serve the running programs
 #   upgrade gives it newly installed programs: by a reload if possible, else by a restart
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy, 4 when it serves but an upgrade is unfinished, else 3
@@ -68,9 +69,9 @@ command='make' # the word before up and down in advice
 ! installed || command=queen
 serving=
 case ${1:-} in
-up | run | reload | down | status | ready | alive | purge) ;;
+up | run | down | status | ready | alive | purge) ;;
 drain) drain_options=("${@:2}") ;;
-upgrade)
+reload | upgrade)
     # shellcheck source=deploy/upgrade.sh
     . "$here/upgrade.sh"
     ;;
@@ -402,7 +403,7 @@ start() {
     fi
     wait $!
     [ -z "$serving" ] || await_database
-    # The programs of a release work with the schema of the next one: hosts are upgraded one by one.
+    # A newer schema may still serve this release, so that hosts can be upgraded one by one.
     remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo" "$RUN/listening"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" |
         sed -un '/the migration waits/p' >&2; then
@@ -474,6 +475,17 @@ reload() {
     place_find "$place" || die "no instance in $place"
     lock
     [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: $command down, then $command up"
+    (refuse_changed_environment)
+    copy_programs
+    if installed; then
+        instance_queenctl reload
+    else
+        reload_or_restart
+        advise_nginx_reload
+    fi
+}
+
+refuse_changed_environment() {
     local name
     settings_withhold
     for name in $(compgen -e QUEEN_); do
@@ -481,9 +493,6 @@ reload() {
         grep -qxF -f <(printf 'export %s=%q\n' "$name" "${!name}") "$RUN/environment" ||
             die "$name: a change of the environment needs a restart; a reload reads only the settings file"
     done
-    copy_programs
-    instance_queenctl reload
-    installed || advise_nginx_reload
 }
 
 advise_nginx_reload() {
@@ -505,12 +514,7 @@ down() {
     lock
     remove "$RUN/$RESTART_MARKER"
     local was
-    if has_pid_files; then
-        was=yes
-        stop_by_pid_files
-    else
-        was=$(processes_of "$RUN/log/") || refuse_foreign_pool
-    fi
+    was=$(processes_of "$RUN/log/") || refuse_foreign_pool
     adopt_address
     stop
     if [ -n "$was" ]; then echo "stopped ($RUN)"; else echo "was not running ($RUN)"; fi

@@ -86,7 +86,7 @@ port_is_used() {
         /proc/net/tcp /proc/net/tcp6 2>/dev/null
 }
 
-# Where the workers listen. Those of 1.0.0 and earlier do not record it.
+# Where the workers listen. They record it once they run.
 fastcgi_address() {
     as_user cat "$RUN/listening" 2>/dev/null || echo "${QUEEN_SOCKET:-$RUN/worker.sock}"
 }

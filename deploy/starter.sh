@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Who started the instance, and whether this script can start it the same way. Sourced by queen.sh, whose functions it uses.
-# shellcheck disable=SC2154 # here and derived
+# shellcheck disable=SC2154 # here, derived and upgrade_command
 
 UNITS=(queen{,-pre}.target queen.socket queen-{nginx,workers,flusher,keeper,migrate,postgres}.service)
 
@@ -28,43 +28,13 @@ find_foreground() {
     [ -f "$RUN/pid/foreground" ] && read -r foreground <"$RUN/pid/foreground" && [[ $foreground =~ ^[0-9]+$ && -d /proc/$foreground ]]
 } 2>/dev/null
 
-# by_pid_file NAME: sets pid to the process in $RUN/NAME.pid, unless that number has gone to another program.
-# The manuals of 0.4.0 and before start the pool, and a shell loop for each other program, with such files.
-by_pid_file() {
-    [ -f "$RUN/$1.pid" ] && pid=$(as_user cat "$RUN/$1.pid") && [[ $pid =~ ^[0-9]+$ ]] && grep -qsF "/queen-$1" "/proc/$pid/cmdline"
-}
-
-has_pid_files() {
-    local pid
-    by_pid_file pool || by_pid_file flusher || by_pid_file keeper
-}
-
-# has_ended PID: that process and its process group. kill -0 would still find zombies.
-has_ended() {
-    ! grep -qsE "^[0-9]+ \(.*\) [^Z] [0-9]+ $1 |^$1 \(.*\) [^Z] " /proc/[0-9]*/stat
-}
-
-stop_by_pid_files() {
-    local name pid
-    for name in pool flusher keeper; do
-        by_pid_file $name || continue
-        # shellcheck disable=SC2016
-        as_user bash -c 'kill -TERM -- "-$0" 2>/dev/null || kill -TERM "$0"' "$pid" || true
-        # shellcheck disable=SC2016
-        within 15 has_ended "$pid" || as_user bash -c 'kill -KILL -- "-$0" "$0" 2>/dev/null' "$pid" || true
-    done
-    remove "$RUN"/{pool,flusher,keeper}.pid
-}
-
-# Sets starter: script (queen up), foreground (queen run), systemd, pid-files, other or nobody.
+# Sets starter: script (queen up), foreground (queen run), systemd, other or nobody.
 find_starter() {
     if processes_of "$RUN/log/worker.log" >/dev/null; then
         starter=script
         ! find_foreground || starter=foreground
     elif has_units && await_units && systemctl is-active --quiet queen.target queen-workers.service; then
         starter=systemd
-    elif has_pid_files; then
-        starter='pid-files'
     else
         starter=nobody
         # Plain workers have no pool. shm-remove fails while one of them runs.
@@ -95,7 +65,6 @@ processes_by_record() {
 
 # A pool that this script did not start must keep its sockets and its database.
 refuse_foreign_pool() {
-    ! has_pid_files || die "the instance in $RUN was started by hand: queen down stops it"
     await_units
     pool_is_absent || ! standalone || die "another container uses this volume: stop it first"
     pool_is_absent || die "the instance in $RUN was started another way: stop it that way (systemctl stop queen.target)"
@@ -106,7 +75,7 @@ environment_differences() {
     local name recorded
     recorded=$(as_user cat "$RUN/environment")
     for name in $({ sed -n 's/^export \([A-Za-z0-9_]*\)=.*/\1/p' <<<"$recorded" && compgen -e QUEEN_; } | sort -u); do
-        [[ $name != QUEEN_RUN_DIR && $name != QUEEN_TEST_* ]] || continue
+        [[ $name != QUEEN_RUN_DIR && $name != QUEEN_BUILD_DIR && $name != QUEEN_TEST_* ]] || continue
         # The settings file may have changed. A checkout exports what it has derived.
         [[ " ${derived[*]} " != *" $name "* || $'\n'$recorded == *$'\n'"export $name="* ]] || continue
         [[ $name != QUEEN_DATABASE_URL || -n ${!name:-} || $recorded != *"host=$RUN/postgres"* ]] || continue
@@ -117,14 +86,13 @@ environment_differences() {
 refuse_other_environment() {
     local names
     names=$(environment_differences)
-    [ -z "$names" ] || die "Queen was started with other values of$names in its environment: set them, and run queen upgrade"
+    [ -z "$names" ] || die "Queen was started with other values of$names in its environment: set them, and run $upgrade_command"
 }
 
 # After find_starter: dies, saying what to run, unless this script or systemd has started the instance.
 refuse_restart() {
     case $starter in
     foreground) die "Queen runs in the foreground, as process $foreground: stop that process, and start it again afterwards" ;;
-    pid-files) die "Queen was started by hand. Run: queen down && queen up" ;;
     other) die "Queen was started by hand or by another supervisor: stop all its programs, and start them again afterwards" ;;
     esac
 }

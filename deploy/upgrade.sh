@@ -1,14 +1,31 @@
 # shellcheck shell=bash
-# queen upgrade. Sourced by queen.sh, whose functions it uses.
+# queen upgrade, and the restart of make reload. Sourced by queen.sh, whose functions it uses.
 #
-# Nothing is stopped until the settings are checked and the database is migrated, because a start needs both.
+# Nothing is stopped until the settings are checked, and the database is migrated or only this host prevents that.
 # shellcheck disable=SC2154 # here, place, programs and starter
+
+upgrade_command='make reload'
+! installed || upgrade_command='queen upgrade'
+
+# How the two refusals of app/ctl/migrate_hosts.c begin.
+ONE_OLD_HOST='one host is connected that is too old'
+OLD_HOSTS='hosts are connected that are too old'
 
 KEPT_RUNNING='Queen was not restarted, and its old programs keep running. Correct the error above, and then run queen upgrade'
 MIGRATION_FAILED=4 # the exit code for the package's postinst, which then fails
 
-# migration_failed OUTPUT. A restricted role is expected to fail: its owner needs the installed package to migrate.
+refuse_beside_old_hosts() {
+    local stop="$command down" start="$command up"
+    [ "$starter" != systemd ] || stop='systemctl stop queen.target' start='systemctl start queen.target'
+    die "Queen was not restarted, because other hosts may need the old schema. Its old programs keep running." \
+        "Put the new release on every host. Then stop Queen on all of them ($stop), and only then start it on each ($start)"
+}
+
+# migration_failed OUTPUT. Returns only if this host alone must stop for the migration.
+# A restricted role is expected to fail: its owner needs the installed package to migrate.
 migration_failed() {
+    [[ $1 != *"$OLD_HOSTS"* ]] || refuse_beside_old_hosts
+    [[ $1 != *"$ONE_OLD_HOST"* ]] || return 0
     [[ -n ${DPKG_MAINTSCRIPT_PACKAGE:-} && $1 != *'queenctl migrate as its owner'* ]] || die "$KEPT_RUNNING"
     echo "$KEPT_RUNNING" >&2
     exit $MIGRATION_FAILED
@@ -42,9 +59,35 @@ restart_is_unfinished() {
 
 restart_by_script() {
     as_user touch "$RUN/$RESTART_MARKER"
-    echo "restarting; if this fails or is interrupted, run queen upgrade again"
+    echo "restarting; if this fails or is interrupted, run $(installed && echo queen upgrade again || echo make up)"
     (adopt_address && stop)
     start
+}
+
+# The target starts even if the migration fails.
+restart_by_systemd() {
+    exec 9>&- # the units wait for the lock
+    # A package obeys the administrator's policy-rc.d.
+    "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
+    within 120 units_are_settled || true
+    systemctl is-active --quiet queen-migrate.service ||
+        die "Queen has restarted, but does not serve until its migration succeeds: see journalctl -u queen-migrate"
+}
+
+# For a checkout. The pool has checked the settings before its migration is refused.
+reload_or_restart() {
+    local said
+    if said=$(instance_queenctl reload 2>&1); then
+        echo "$said"
+        return 0
+    fi
+    echo "$said" >&2
+    [[ $said == *"$ONE_OLD_HOST"* || $said == *"$OLD_HOSTS"* ]] || exit 1
+    find_starter
+    migration_failed "$said"
+    refuse_restart
+    refuse_other_environment
+    restart_by_script
 }
 
 upgrade() {
@@ -64,10 +107,5 @@ upgrade() {
     [ "$starter" != script ] || refuse_other_environment
     cluster_is_needed || migrate
     refuse_restart
-    if [ "$starter" = systemd ]; then
-        exec 9>&- # the units wait for the lock
-        # A package obeys the administrator's policy-rc.d.
-        exec "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
-    fi
-    restart_by_script
+    if [ "$starter" = systemd ]; then restart_by_systemd; else restart_by_script; fi
 }

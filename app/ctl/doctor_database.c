@@ -11,6 +11,7 @@
 #include "pg/capacity.h"
 #include "pg/limit.h"
 #include "pg/pooler_mode.h"
+#include "pg/revision.h"
 #include "pg/session.h"
 #include "pg/sql.h"
 #include "schema_version.h"
@@ -210,13 +211,17 @@ static void query_check(struct findings *f, PGconn *pg, const struct query_check
 
 static void schema_check(struct findings *f, PGconn *pg)
 {
-    int64_t version;
+    int64_t version, served;
+    struct err err;
     f->check = "schema";
     if (!sql_number(pg,
                     "select max(number) from queen.schema_migrations"
                     " where exists (select from queen.schema_functions)",
                     &version, NULL))
         finding(f, SEVERITY_ERROR, "missing or not readable. Run queenctl migrate.");
+    else if (!sql_number(pg, "select " REVISION_SERVED_SQL, &served, &err) ||
+             !revision_check((int)served, &err))
+        finding(f, SEVERITY_ERROR, "%s.", err.text);
     else if (version < QUEEN_SCHEMA_VERSION)
         finding(f, SEVERITY_ERROR,
                 "version %" PRId64 ", but this release needs %d. Run queenctl migrate.", version,

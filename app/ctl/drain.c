@@ -51,7 +51,7 @@ static const char *drain_obstacle(const struct settings *settings, struct shm *s
     size_t workers = workers_count(shm);
     slot_counters_sum(shm, &sum);
     if (sum.draining != (undo ? 0 : workers))
-        return "a worker has not reacted; it may be frozen, or of an older release";
+        return "a worker has not reacted; it may be frozen";
     if (undo)
         return NULL;
     if (sum.drained != workers)

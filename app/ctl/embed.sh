@@ -13,4 +13,3 @@ for file in "$@"; do
     printf '     ""},\n'
 done
 printf '    {0, 0},\n};\n'
-printf 'const int sql_revision = %d;\n' "$(cut -d ' ' -f 1 sql/revision)"

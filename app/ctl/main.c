@@ -292,7 +292,8 @@ static const struct command commands[] = {
     {TASK_OPERATE, "migrate", "[--allow-newer]",
      "Bring the database schema to this release.\n"
      "Safe to repeat, on several hosts at once.\n"
-     "A database of a newer release is refused, or left as it is with --allow-newer.",
+     "A database of a newer release is refused, or left as it is with --allow-newer.\n"
+     "It refuses while hosts are connected that are too old for the new schema.",
      migrate_command},
     {TASK_OPERATE, "exec", "COMMAND [ARGUMENT...]",
      "Run a command with the settings file in its environment.", exec_command},

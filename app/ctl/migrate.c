@@ -13,6 +13,7 @@
 #include "ctl/migrate_privileges.h"
 #include "ctl/migrate_retries.h"
 #include "ctl/sql_files.h"
+#include "pg/revision.h"
 #include "pg/sql.h"
 
 #include <errno.h>
@@ -21,6 +22,9 @@
 #include <string.h>
 
 enum { MIGRATIONS_MAX = 1000 };
+
+/* The record that 1030_shut_out_1x.sql adds. It has no file. */
+#define SHUT_OUT_NUMBER "2"
 
 /* "queenctl" in ASCII. */
 #define LOCK_KEY "x'717565656e63746c'::bigint"
@@ -100,9 +104,10 @@ static const struct migration *migration_find(const struct migration *known, siz
 static bool migrations_compare(PGconn *pg, struct migration *known, size_t count, bool *ahead,
                                struct err *err)
 {
-    PGresult *r =
-        sql_rows(pg, "select number, name, checksum from queen.schema_migrations order by number",
-                 0, NULL, err);
+    PGresult *r = sql_rows(pg,
+                           "select number, name, checksum from queen.schema_migrations"
+                           " where number <> " SHUT_OUT_NUMBER " order by number",
+                           0, NULL, err);
     if (r == NULL)
         return false;
     int newest = count > 0 ? known[count - 1].number : 0;
@@ -165,8 +170,7 @@ static bool step_begin(PGconn *pg, struct err *err)
                    "set local client_min_messages = warning; set local lock_timeout = '2min';"
                    " select pg_advisory_xact_lock(" LOCK_KEY ")",
                    0, NULL, err) ||
-           err_prefix(err, "another migrate is at work, or a pooler has kept the lock of an older "
-                           "release (run RECONNECT in PgBouncer)");
+           err_prefix(err, "another migrate is at work");
 }
 
 /* Queen MQ's own server uses a schema of the same name. Ours is empty or records a migration. */
@@ -216,6 +220,7 @@ struct progress {
     struct migration known[MIGRATIONS_MAX];
     size_t count;
     bool finished;      /* the step found nothing left to do */
+    bool shuts_out;     /* the database serves hosts that this release's schema does not */
     bool hosts_checked; /* before the first change */
     size_t functions;   /* files applied */
     bool ahead;         /* the database has migrations of a newer release */
@@ -252,7 +257,7 @@ static struct migration *migration_next(struct progress *p, bool after_functions
 
 static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->hosts_checked = p->hosts_checked || hosts_check_releases(pg, err);
+    p->hosts_checked = p->hosts_checked || !p->shuts_out || hosts_check_revisions(pg, true, err);
     return p->hosts_checked;
 }
 
@@ -293,8 +298,10 @@ static bool step_functions(PGconn *pg, struct progress *p, const struct function
 {
     p->newer = plan->newer;
     p->functions += plan->changed;
+    /* An old host may have connected while earlier steps ran or waited. */
     if (plan->changed > 0)
-        return change_is_allowed(pg, p, err) && functions_apply(pg, plan, err);
+        return change_is_allowed(pg, p, err) && functions_apply(pg, plan, err) &&
+               (!p->shuts_out || hosts_check_revisions(pg, false, err));
     if (migrated)
         return true;
     bool converted;
@@ -344,6 +351,17 @@ static bool step_change(PGconn *pg, struct progress *p, struct err *err)
     functions_plan_free(&plan);
     const struct migration *rows = migration_find(p->known, p->count, RETRIES_MIGRATION);
     return done && (rows == NULL || !rows->applied || retries_withdraw(pg, err));
+}
+
+/* Fails if this host is too old for the database. */
+static bool revisions_compare(PGconn *pg, struct progress *p, struct err *err)
+{
+    int64_t served, exists;
+    if (!sql_number(pg, "select " REVISION_SERVED_SQL, &served, err) ||
+        !sql_number(pg, "select count(*) from pg_tables where schemaname = 'queen'", &exists, err))
+        return false;
+    p->shuts_out = exists > 0 && served < revision_oldest;
+    return revision_check((int)served, err);
 }
 
 static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
@@ -434,7 +452,8 @@ static bool migrate_all(PGconn *pg, const struct settings *settings, bool allow_
     p.indexes.settings = settings;
     size_t migrated = 0;
     bool schema_is_new = false; /* then the summary says enough */
-    if (!migrations_known(p.known, &p.count, err) || !locks_watch(pg, &p.locks, err))
+    if (!migrations_known(p.known, &p.count, err) || !revisions_compare(pg, &p, err) ||
+        !locks_watch(pg, &p.locks, err))
         return false;
     do {
         PQnoticeReceiver usual = PQsetNoticeReceiver(pg, warning_keep, &p);

@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "ctl/sql_files.h"
+#include "pg/revision.h"
 #include "pg/sql.h"
 #include "wire/json_write.h"
 
@@ -67,7 +68,7 @@ bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *er
         return false;
     /* A host of an older release must not put its functions back under the others. */
     plan->newer =
-        PQntuples(r) > 0 && strtol(PQgetvalue(r, 0, RECORDED_REVISION), NULL, 10) > sql_revision;
+        PQntuples(r) > 0 && strtol(PQgetvalue(r, 0, RECORDED_REVISION), NULL, 10) > revision_own;
     if (plan->newer)
         return true;
     for (const struct sql_file *file = sql_files; file->path != NULL; file++)
@@ -154,7 +155,7 @@ static bool changes_send(PGconn *pg, struct buf *files, struct err *err)
 {
     buf_put(files, "]", sizeof "]");
     char revision[16];
-    (void)snprintf(revision, sizeof revision, "%d", sql_revision);
+    (void)snprintf(revision, sizeof revision, "%d", revision_own);
     const char *params[] = {files->p, revision};
     /* The error's context would only name a line of change_sql. */
     PGContextVisibility context = PQsetErrorContextVisibility(pg, PQSHOW_CONTEXT_NEVER);

@@ -1,66 +1,90 @@
-/* Recognises the sessions of releases that this schema does not serve.
- *
- * A session does not state its release, so its last statement must give it away. Every keeper
- * holds a session queen-timers, whose usual statement fires the timers. Its columns changed in
- * 0.7.0. upgrade.test.mjs fails for a release that has become too old and is not recognised. */
+/* Finds the sessions whose application_name states too old a revision, or none. */
 #include "ctl/migrate_hosts.h"
 
-#include "base/logger.h"
+#include "ctl/migrate_functions.h"
+#include "pg/revision.h"
 #include "pg/sql.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
-#define PREVIOUS_RELEASE  "0.7.0"
-#define PREVIOUS_REVISION "224"
+/* The sessions of a host that has just stopped get this long to end. An idle keeper sends several
+ * statements in this time. */
+constexpr int LOOKS = 30;
+constexpr useconds_t PAUSE_US = 100'000;
 
-/* The sessions of a host that has just stopped get a second to end. The looks go on for another
- * second, because behind a pooler a statement shows only until another client takes its session. */
-enum { GRACE_LOOKS = 20, LOOKS = 40, PAUSE_US = 50000 };
+enum { COLUMN_HOSTS, COLUMN_ONLY_THIS, COLUMN_POOLED };
 
-enum { OLDER_ADDRESSES, SETTLED };
+/* $1: the oldest revision. $2: the process id that this client was told, which a pooler invents.
+ *
+ * A pooler's idle session keeps the name of its last client, which may have stopped. So behind a
+ * pooler, only a session that was used during this transaction counts.
+ * Each host has one session queen-timers. Another role's address and state are hidden. */
+static const char hosts_sql[] =
+    "with me as (select pg_backend_pid() <> $2::int as pooled),"
+    " old as (select application_name, client_addr, state, usename,"
+    "   substring(application_name from '^\\S+ r\\d+ (\\S+)') as name"
+    "  from pg_stat_activity, me"
+    "  where datname = current_database() and queen.session_is_own_v1(application_name)"
+    "  and coalesce(substring(application_name from '^\\S+ r(\\d{1,9}) ')::int, 0) < $1::int"
+    "  and (pooled and state = 'idle' and state_change < now()) is not true)"
+    " select string_agg(distinct coalesce(name, 'a release before 2.0.0') || case"
+    "   when (table me) then ' through the pooler' when state is null then ' as role ' || usename"
+    "   else ' from ' || coalesce(host(client_addr), 'a local socket') end, ', '),"
+    "  not (table me) and count(*) filter (where application_name ~ '^queen-timers') <= 1"
+    "   and bool_and(state is not null and client_addr is not distinct from inet_client_addr()),"
+    "  (table me)"
+    " from old";
 
-/* A role may be unable to read the statements of the hosts. The functions' revision then decides,
- * because a host of the previous release has installed its own before it serves. */
-static const char sessions_sql[] =
-    "select pg_stat_clear_snapshot();"
-    "select string_agg(distinct address, ', ') filter (where older),"
-    " count(*) = 0 or bool_and(served) filter (where application_name = 'queen-timers')"
-    " from (select application_name, coalesce(host(client_addr), case when state is null"
-    "   then 'an address of role ' || usename else 'a local socket' end) as address,"
-    "  query like 'select queue, partition, fired, partition_id,%' as served,"
-    "  case when state <> 'disabled' then query like any (array["
-    "    'select queue, partition, fired, next_us%',"
-    /* an older keeper's other frequent statements, for a pooler's sake */
-    "    '%outbox_read_v1()', '%outbox_read_v1(true)', '%log_recent_writes_v1(%'])"
-    "   else application_name = 'queen-timers' and revision < " PREVIOUS_REVISION " end as older"
-    "  from pg_stat_activity, (select max(revision) as revision from queen.schema_functions) as f"
-    "  where datname = current_database() and application_name like 'queen-%'"
-    "  and revision is not null) as sessions";
-
-bool hosts_check_releases(PGconn *pg, struct err *err)
+static PGresult *hosts_look(PGconn *pg, struct err *err)
 {
-    for (int look = 0; look < LOOKS; look++) {
-        PGresult *r = sql_rows(pg, sessions_sql, 0, NULL, err);
+    char oldest[16], pid[16];
+    (void)snprintf(oldest, sizeof oldest, "%d", revision_oldest);
+    (void)snprintf(pid, sizeof pid, "%d", PQbackendPID(pg));
+    const char *params[] = {oldest, pid};
+    return sql_run(pg, "select pg_stat_clear_snapshot()", 0, NULL, err)
+               ? sql_rows(pg, hosts_sql, 2, params, err)
+               : NULL;
+}
+
+static bool column_is_true(const PGresult *r, int column)
+{
+    return *PQgetvalue(r, 0, column) == 't';
+}
+
+/* deploy/upgrade.sh matches the first words of both texts. The list is last, because it may be cut.
+ */
+static bool hosts_refuse(const PGresult *r, struct err *err)
+{
+    const char *hosts = PQgetvalue(r, 0, COLUMN_HOSTS);
+    if (column_is_true(r, COLUMN_ONLY_THIS))
+        return err_set(err,
+                       "one host is connected that is too old for the new schema. Nothing was "
+                       "changed. Stop Queen there, and then start the new release. If it has "
+                       "stopped, run RECONNECT in PgBouncer. Connected: %s",
+                       hosts);
+    return err_set(err,
+                   "hosts are connected that are too old for the new schema. Nothing was changed. "
+                   "Stop Queen on every host, and then start the new release on each. If all have "
+                   "stopped, run RECONNECT in PgBouncer. Connected: %s",
+                   hosts);
+}
+
+bool hosts_check_revisions(PGconn *pg, bool first, struct err *err)
+{
+    if (!functions_apply_early(pg, "session_is_own_v1.sql", err))
+        return false;
+    for (int look = 1;; look++) {
+        PGresult *r = hosts_look(pg, err);
         if (r == NULL)
             return false;
-        bool older = !PQgetisnull(r, 0, OLDER_ADDRESSES);
-        bool decided = older ? look >= GRACE_LOOKS : *PQgetvalue(r, 0, SETTLED) == 't';
-        if (decided && older)
-            (void)err_set(err,
-                          "hosts of a release before " PREVIOUS_RELEASE " are connected, and would "
-                          "fail on the new schema. Nothing was changed. Stop them, or upgrade them "
-                          "to " PREVIOUS_RELEASE " first, and then try again. If this host is one "
-                          "of them, stop Queen and start it again. If they have stopped, run "
-                          "RECONNECT in PgBouncer. They connect from %s",
-                          PQgetvalue(r, 0, OLDER_ADDRESSES));
+        bool found = !PQgetisnull(r, 0, COLUMN_HOSTS);
+        bool pooled = column_is_true(r, COLUMN_POOLED);
+        bool decided = !first || look == LOOKS || (pooled ? found : !found);
+        bool allowed = !decided || !found || hosts_refuse(r, err);
         PQclear(r);
         if (decided)
-            return !older;
+            return allowed;
         (void)usleep(PAUSE_US);
     }
-    logger_warn("migrate",
-                "role %s cannot tell the release of a connected host. If that host runs a release "
-                "before " PREVIOUS_RELEASE ", upgrade it now",
-                PQuser(pg));
-    return true;
 }

@@ -1,4 +1,5 @@
-/* The part of queenctl migrate that looks for hosts which a change of the schema would break. */
+/* The part of queenctl migrate that looks for connected hosts which the new schema would not serve.
+ */
 #ifndef CTL_MIGRATE_HOSTS_H
 #define CTL_MIGRATE_HOSTS_H
 
@@ -6,8 +7,8 @@
 
 #include <libpq-fe.h>
 
-/* Fails while a host of a release before the previous one is connected. Warns if it cannot
- * tell. The table queen.schema_functions must exist. */
-[[nodiscard]] bool hosts_check_releases(PGconn *pg, struct err *err);
+/* Fails, and names them, while hosts below revision_oldest are connected. Call it in a transaction.
+ * first: behind a pooler, it watches for some seconds, because a host shows only while it works. */
+[[nodiscard]] bool hosts_check_revisions(PGconn *pg, bool first, struct err *err);
 
 #endif

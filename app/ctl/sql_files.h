@@ -11,9 +11,6 @@ struct sql_file {
 /* Ends with a NULL path. */
 extern const struct sql_file sql_files[];
 
-/* sql/revision: grows with every change of a function. */
-extern const int sql_revision;
-
 enum { SQL_CHECKSUM_SIZE = 33 };
 
 /* In hexadecimal, with a NUL. */

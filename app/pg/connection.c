@@ -10,6 +10,7 @@
 #include "pg/limit.h"
 #include "pg/pooler.h"
 #include "pg/primary.h"
+#include "pg/revision.h"
 #include "pg/statement.h"
 
 #include <openssl/ssl.h>
@@ -57,7 +58,7 @@ static void connection_shut(struct connection *c)
 {
     loop_unwatch(c->loop, &c->io);
     if (c->state == CONN_SESSION && PQtransactionStatus(c->pg) == PQTRANS_ACTIVE)
-        backlog_keep(c->loop, c->application_name, c->host % c->host_count,
+        backlog_keep(c->loop, c->name, c->host % c->host_count,
                      (struct attempt){c->pg, c->login_ms});
     else
         PQfinish(c->pg);
@@ -190,6 +191,11 @@ static void session_end(struct connection *c)
         connection_lost(c, "the server is read-only (a standby, or default_transaction_read_only)");
         return;
     }
+    struct err err;
+    if (!revision_check(session.served, &err)) {
+        connection_lost(c, err.text);
+        return;
+    }
     if (session.crowded) {
         connection_lost(c, "PostgreSQL has too few free connections");
         return;
@@ -243,7 +249,7 @@ static void connection_notice(void *owner, const PGresult *r)
         statement_text_copy(c->text, text);
     if (c->job != NULL && c->job->noticed != NULL)
         c->job->noticed(c->job, r);
-    logger_debug(c->application_name, "server: %s", text != NULL ? text : "(no text)");
+    logger_debug(c->name, "server: %s", text != NULL ? text : "(no text)");
 }
 
 static uint64_t opening_timeout_ms(const struct connection *c)
@@ -279,7 +285,7 @@ static void opening_start(struct connection *c)
 
 static void opening_begin(struct connection *c)
 {
-    struct attempt earlier = backlog_take(c->application_name, c->host % c->host_count);
+    struct attempt earlier = backlog_take(c->name, c->host % c->host_count);
     if (earlier.pg == NULL) {
         c->begun_ms = loop_now_ms(c->loop);
         opening_start(c);
@@ -388,7 +394,7 @@ bool connection_abandon(struct connection *c, bool renew)
     if (silent && c->asked_ms > silent_since_ms)
         silent_since_ms = c->asked_ms;
     if (renew && !silent) {
-        logger_warn(c->application_name, "a statement passed its deadline and is cancelled");
+        logger_warn(c->name, "a statement passed its deadline and is cancelled");
         connection_cancel(c);
         return may_happen;
     }
@@ -432,7 +438,8 @@ void connection_init(struct connection *c, struct pg_lane *lane, struct loop *lo
     c->conninfo = config->conninfo;
     c->channel = config->channel;
     c->lock_timeout_ms = config->lock_timeout_ms;
-    (void)snprintf(c->application_name, sizeof c->application_name, "queen-%s", config->name);
+    (void)snprintf(c->name, sizeof c->name, "queen-%s", config->name);
+    revision_name_session(c->application_name, config->name);
     c->io.slot = -1;
     c->timer.fire = connection_timer;
     c->host_count = pg_host_count(c->conninfo);

@@ -4,6 +4,7 @@
 #define PG_CONNECTION_H
 
 #include "pg/lane.h"
+#include "pg/revision.h"
 #include "pg/session.h"
 
 enum conn_state {
@@ -24,8 +25,9 @@ struct connection {
     const char *conninfo;
     const char *channel; /* LISTEN; NULL = none */
     unsigned lock_timeout_ms;
-    bool extra; /* not the first of its lane: it becomes unused when it is lost or refused */
-    char application_name[64];
+    bool extra;    /* not the first of its lane: it becomes unused when it is lost or refused */
+    char name[64]; /* in the log */
+    char application_name[SESSION_NAME_SIZE];
     PGconn *pg; /* NULL when down */
     enum conn_state state;
     struct loop_io io;

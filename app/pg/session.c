@@ -5,12 +5,20 @@
 #include "base/err.h"
 #include "base/sizing.h"
 #include "pg/limit.h"
+#include "pg/revision.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* The set-up of a pooled transaction has only the first two. */
-enum { COLUMN_SERVER, COLUMN_BACKEND, COLUMN_POOLED, COLUMN_READ_ONLY, COLUMN_CROWDED };
+enum {
+    COLUMN_SERVER,
+    COLUMN_BACKEND,
+    COLUMN_POOLED,
+    COLUMN_READ_ONLY,
+    COLUMN_CROWDED,
+    COLUMN_SERVED
+};
 
 #define SERVER_AND_BACKEND                                                                         \
     "(extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pg_backend_pid()"
@@ -75,7 +83,6 @@ void session_sql_formats(struct buf *sql, const char *local)
  *
  * client_min_messages: the warning about a cancelled wait for standbys must get through.
  * jit: compiling costs more than any of our statements takes.
- * queen.jobs: the functions of 0.7.0 deliver no jobs without it, and a host may start on them.
  * synchronous_commit: `on` is set again so that a reload of the server cannot turn it off. */
 static void session_sql_settings(struct buf *sql, const PGconn *pg, unsigned lock_timeout_ms,
                                  const char *local)
@@ -84,7 +91,6 @@ static void session_sql_settings(struct buf *sql, const PGconn *pg, unsigned loc
     session_sql_formats(sql, local);
     buf_printf(sql, ", set_config('client_min_messages', 'warning', %s)", local);
     buf_printf(sql, ", set_config('jit', 'off', %s)", local);
-    buf_printf(sql, ", set_config('queen.jobs', 'on', %s)", local);
     buf_printf(sql, ", set_config('lock_timeout', '%u', %s)", lock_timeout_ms, local);
     if (!session_commit_level_is_explicit(pg))
         buf_printf(sql,
@@ -106,7 +112,7 @@ static void session_sql(struct buf *sql, const PGconn *pg, unsigned lock_timeout
     buf_printf(sql,
                "select " SERVER_AND_BACKEND ", pooled,"
                " pg_is_in_recovery() or current_setting('transaction_read_only') = 'on',"
-               " not pooled and %s < %d,"
+               " not pooled and %s < %d, " REVISION_SERVED_SQL ","
                " set_config('default_transaction_isolation', 'read committed', pooled),"
                " set_config('idle_session_timeout', '0', pooled)",
                extra ? PG_FREE_CONNECTIONS_SQL : "null::int", SIZING_SPARE_CONNECTIONS);
@@ -147,13 +153,21 @@ static bool pipeline_listen(PGconn *pg, const char *channel, enum session_listen
 }
 
 /* Everything before a pipeline's sync is one implicit transaction. SET TRANSACTION would log a
- * warning there; assigning the variable does the same without one. */
+ * warning there; assigning the variable does the same without one.
+ *
+ * migrate cannot see a host that is frozen behind a pooler, and that host keeps its connections.
+ * If it has become too old, its transaction is read-only. Its first write then fails as after a
+ * failover, and the set-up of the next connection names the cause. */
 bool session_send_pooled(PGconn *pg, unsigned lock_timeout_ms, const char *channel,
                          enum session_listening listening)
 {
     struct buf sql = {0};
     BUF_PUT_LITERAL(&sql, "select " SERVER_AND_BACKEND);
     session_sql_settings(&sql, pg, lock_timeout_ms, "true");
+    buf_printf(&sql,
+               ", case when " REVISION_SERVED_SQL " > %d"
+               " then set_config('transaction_read_only', 'on', true) end",
+               revision_own);
     buf_putc(&sql, '\0');
     bool accepted = PQenterPipelineMode(pg) == 1 &&
                     pipeline_add(pg, "set transaction_isolation = 'read committed'") &&
@@ -175,5 +189,6 @@ struct session session_read(const PGresult *rows)
     session.pooled = *PQgetvalue(rows, 0, COLUMN_POOLED) == 't';
     session.read_only = *PQgetvalue(rows, 0, COLUMN_READ_ONLY) == 't';
     session.crowded = *PQgetvalue(rows, 0, COLUMN_CROWDED) == 't';
+    session.served = (int)strtol(PQgetvalue(rows, 0, COLUMN_SERVED), NULL, 10);
     return session;
 }

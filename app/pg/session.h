@@ -15,6 +15,7 @@ struct session {
     /* Identifies the running server by its start time, in microseconds. */
     int64_t server;
     int backend; /* the id of the server process */
+    int served;  /* the oldest revision that the schema serves; see revision.h */
     bool pooled;
     bool read_only;
     bool crowded; /* an extra connection has taken one of the spare ones; see sizing.h */

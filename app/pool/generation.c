@@ -48,18 +48,6 @@ void generation_enter(const struct generation *g)
     environment_restore(g->environment);
 }
 
-/* Not always by descriptor: the kernel then names the process by its number, which a worker of
- * 0.6.0 or before does not correct. */
-void generation_exec_replaced(const struct generation *g, const char *const *argv)
-{
-    char path[PATH_MAX];
-    struct stat held, named;
-    program_sibling(WORKER_PROGRAM, path);
-    if (g->program > 0 && fstat(g->program, &held) == 0 &&
-        (stat(path, &named) != 0 || named.st_ino != held.st_ino))
-        (void)fexecve(g->program, (char *const *)argv, environ);
-}
-
 bool generation_resize(struct generation *g, const char *count, struct err *err)
 {
     char *end;

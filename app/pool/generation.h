@@ -30,9 +30,6 @@ void generation_free(struct generation *g);
 /* Makes its environment that of this process, for libpq and for exec. */
 void generation_enter(const struct generation *g);
 
-/* Becomes its worker if another file has taken that program's name. Otherwise it returns. */
-void generation_exec_replaced(const struct generation *g, const char *const *argv);
-
 /* Sets the size from a number that the operator wrote. */
 [[nodiscard]] bool generation_resize(struct generation *g, const char *count, struct err *err);
 

@@ -113,8 +113,9 @@ static pid_t pool_spawn(const struct pool *pool, const struct generation *g,
     }
     generation_enter(g);
     (void)setenv("NOTIFY_SOCKET", pool->notify_address.sun_path, 1);
-    if (strcmp(argv[0], WORKER_PROGRAM) == 0)
-        generation_exec_replaced(g, argv);
+    /* By descriptor, because a newer program may have taken the name. */
+    if (strcmp(argv[0], WORKER_PROGRAM) == 0 && g->program > 0)
+        (void)fexecve(g->program, (char *const *)argv, environ);
     program_sibling(argv[0], path);
     (void)execv(path, (char *const *)argv);
     logger_error("pool", "cannot run %s: %s", path, strerror(errno));

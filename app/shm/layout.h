@@ -19,8 +19,7 @@
 enum {
     SHM_SPECIAL_SLOTS = 2, /* behind the workers' slots: the flusher's and the keeper's */
     SLOT_COUNTERS = sizeof(struct slot_counters) / sizeof(uint64_t),
-    COUNTER_ROOM = 256,      /* of a new segment */
-    COUNTER_ROOM_LEAST = 84, /* of a segment of 0.8.0; smaller ones have another order */
+    COUNTER_ROOM = 256, /* of a new segment */
     REGISTRY_SHARDS = 64,
     BOARD_SHARDS = 16,
     TURN_CELLS = 16384,

@@ -244,7 +244,7 @@ static bool shm_layout_fits(const struct shm_geometry *there, struct err *err)
 {
     if (there->layout_version != SHM_LAYOUT_VERSION)
         return shm_differs(err, "layout version", there->layout_version, SHM_LAYOUT_VERSION);
-    if (there->counter_room < COUNTER_ROOM_LEAST || shm_cell_size(there) < sizeof(struct slot_cell))
+    if (there->counter_room < SLOT_COUNTERS)
         return shm_differs(err, "counter count", there->counter_room, SLOT_COUNTERS);
     return true;
 }

@@ -324,11 +324,10 @@ bool slot_hosts_wait(struct shm *shm)
     return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.hosts_waiting) != 0;
 }
 
-/* In a segment of 0.8.0, later counters lie in the padding of the cells, and have no total. */
 static uint64_t total_read(const struct shm *shm, size_t index)
 {
     const _Atomic uint64_t *total = slot_total(shm, atomic_load(&shm->slots->fold) & 1u);
-    return index < shm->counter_room ? counter_read(&total[index]) : 0;
+    return counter_read(&total[index]);
 }
 
 void slot_counters_sum(struct shm *shm, struct slot_counters *out)

@@ -73,7 +73,6 @@ const block = ({ sides, first, before, after, size = 1, jobs = false }, n, prefi
     queues text[]; ids uuid[]; ends bigint[]; offsets bigint[]; named bytea[]; packed bytea[]; job_hashes bytea[]; served int; began timestamptz;
   begin
     set synchronous_commit = ${sides[1].length > 1};
-    set queen.jobs = on;
     truncate times;
     for turn in 0 .. ${ROUNDS - 1} loop
       ends := ${each(`(turn + 1) * ${size} - 1`)};

@@ -26,7 +26,7 @@ after(async () => {
 
 const start = async (workers, cores = 2) => startInstance({ workers, env: { ...await machineEnvironment(dir, { cores }), QUEEN_DATABASE_URL: databaseUrl([server], login) } });
 const sessions = async (where) => Number(await server.psql(`select count(*) from pg_stat_activity where usename = 'app' and ${where}`));
-const endOne = (lane) => server.psql(`select pg_terminate_backend(min(pid), 10000) from pg_stat_activity where application_name = 'queen-${lane}'`);
+const endOne = (lane) => server.psql(`select pg_terminate_backend(min(pid), 10000) from pg_stat_activity where application_name like 'queen-${lane} %'`);
 const serves = (instance) => Promise.all(Array.from({ length: 16 }, (_, i) => assertRoundTrip(instance.url, `queue-${i}`)));
 const doctor = (instance) => instance.queenctl('doctor').catch((error) => error.message);
 
@@ -47,7 +47,7 @@ describe('two workers with max_connections = 25', () => {
 
     it('give every lane a connection, and serve', async () => {
         for (const lane of ['push', 'pop', 'ack', 'admin', 'kv', 'transaction', 'streams', 'report']) {
-            await until(async () => await sessions(`application_name = 'queen-${lane}'`) === 2, `a connection for ${lane} in each worker`);
+            await until(async () => await sessions(`application_name like 'queen-${lane} %'`) === 2, `a connection for ${lane} in each worker`);
         }
         await serves(instance);
         await health(instance, 200);
@@ -112,7 +112,7 @@ describe('max_connections = 25', () => {
         const trips = [];
         await until(async () => {
             trips.push(assertRoundTrip(instance.url, `held-${trips.length}`));
-            return await sessions("application_name = 'queen-push'") === 2;
+            return await sessions("application_name like 'queen-push %'") === 2;
         }, 'a second connection for pushes');
         holder.stdin.end();
         await Promise.all([once(holder, 'close'), ...trips]);
@@ -121,9 +121,9 @@ describe('max_connections = 25', () => {
         t.after(() => server.psql('alter role app connection limit -1'));
         await server.psql('alter role app connection limit 12');
         // The flusher may have opened a second connection, and with that one left it would lack nothing.
-        await server.psql("select pg_terminate_backend(pid, 10000) from pg_stat_activity where application_name = 'queen-flusher'");
-        await until(async () => await sessions("application_name = 'queen-flusher'") === 1, 'the flusher is connected');
-        assert.equal(await sessions("application_name = 'queen-push'"), 1);
+        await server.psql("select pg_terminate_backend(pid, 10000) from pg_stat_activity where application_name like 'queen-flusher %'");
+        await until(async () => await sessions("application_name like 'queen-flusher %'") === 1, 'the flusher is connected');
+        assert.equal(await sessions("application_name like 'queen-push %'"), 1);
         await health(instance, 200);
     });
 

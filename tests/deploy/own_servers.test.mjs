@@ -116,7 +116,7 @@ describe('Queen with its own nginx and PostgreSQL', () => {
             await run(`${bin}/queenctl.program`, ['shm-remove', '--force'], { env, cwd: '/', ...await asUser('queen') });
             fs.rmSync(runDir, { recursive: true });
         });
-        const sessions = `from pg_stat_activity join pg_stat_ssl using (pid) where usename = 'spawned' and application_name ~ '-(push|flusher|keeper)$'`;
+        const sessions = `from pg_stat_activity join pg_stat_ssl using (pid) where usename = 'spawned' and application_name ~ '-(push|flusher|keeper) '`;
         await until(async () => await psql(url, `select count(distinct application_name) ${sessions}`) === '3', 'each program connects');
         assert.equal(await psql(url, `select bool_and(ssl) ${sessions}`), 't');
     });

@@ -1,9 +1,9 @@
 // Which upgrades a reload can make: builds with different counters share one shared memory.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { describe, it } from 'node:test';
+import { it } from 'node:test';
 import { checkout, run, startInstance } from '../lib/instance.mjs';
-import { importRelease, ROLLING_RELEASE, skipWithout } from '../lib/release.mjs';
+import { RELEASES, skipWithout } from '../lib/release.mjs';
 import { assertRoundTrip, installAgain, scratchDirectory } from './lib/setup.mjs';
 
 const COUNTERS = fs.readFileSync(`${checkout}/app/shm/counters.def`, 'utf8');
@@ -21,22 +21,10 @@ async function buildWithCounters(t, count) {
     return async (instance) => Number(await instance.queenctl('exec', `${dir}/program`));
 }
 
-describe('the latest release', { skip: skipWithout(ROLLING_RELEASE, 'the reload of a release') }, () => {
-    it('has its counters at the start of counters.def, in the same order', async () => {
-        const fields = (text) => text.match(/^(COUNTER|GAUGE)\(\w+/gm);
-        const released = fields(await run('git', ['-C', checkout, 'show', `${ROLLING_RELEASE}:app/shm/counters.def`]));
-        assert.deepEqual(fields(COUNTERS).slice(0, released.length), released);
-    });
-
-    it('is upgraded by a reload, keeps its counts, and admits a new counter', async (t) => {
-        const instance = await (await importRelease(ROLLING_RELEASE)).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '' } });
-        t.after(() => instance.stop());
-        await assertRoundTrip(instance.url, 'q');
-        assert.match(await script(instance, 'reload'), /^reloaded/m);
-        await assertRoundTrip(instance.url, 'q');
-        assert.equal(await (await buildWithCounters(t, 1))(instance), 1);
-        assert.equal(await pushed(instance), 2);
-    });
+it("the latest release's counters come first, in the same order", { skip: skipWithout(RELEASES.at(-1), 'the order of the counters') }, async () => {
+    const fields = (text) => text.match(/^(COUNTER|GAUGE)\(\w+/gm);
+    const released = fields(await run('git', ['-C', checkout, 'show', `${RELEASES.at(-1)}:app/shm/counters.def`]));
+    assert.deepEqual(fields(COUNTERS).slice(0, released.length), released);
 });
 
 it('this build', async (t) => {
@@ -51,7 +39,7 @@ it('this build', async (t) => {
         assert.deepEqual([await count(instance), await pushed(instance)], [2, 1]);
     });
 
-    await t.test('advises a restart if the shared memory has the counters of 0.7.0', async () => {
+    await t.test('advises a restart if the shared memory has too little room for its counters', async () => {
         installAgain(`${instance.runDir}/bin`, 'newer', ['keeper']);
         await assert.rejects(script(instance, 'status'), /NOT finished.*Run make reload/);
         const [segment] = fs.readFileSync(`/proc/${instance.pids().keeper[0]}/maps`, 'utf8').match(/\/dev\/shm\/queen\.\S+/);

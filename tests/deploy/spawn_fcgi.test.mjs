@@ -11,7 +11,6 @@ import { Queen, until, useQueen } from '../lib/queen.mjs';
 const read = (file) => (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '');
 const logged = (file, pattern) => until(() => pattern.test(read(file)), `${pattern} in ${file}`);
 
-// From the manual of 0.4.0.
 const START_BY_HAND = `install -d -o queen -g www-data -m 2750 /run/queen
 queenctl migrate
 runuser -u queen -- spawn-fcgi -s /run/queen/worker.sock -M 0660 -b 4096 -P /var/lib/queen/pool.pid -- /usr/lib/queen/queen-pool
@@ -72,7 +71,7 @@ describe('plain spawn-fcgi', () => {
         for (const pid of host.pids.slice(0, 4)) await logged(`${host.dir}/queen.log`, new RegExp(`INFO queen-\\w+\\[${pid}\\]`));
     });
 
-    it('scales, upgrades and stops a pool that was started by hand, and one that queen up started', async (t) => {
+    it('scales and reloads a pool that was started by hand, and upgrades one that queen up started', async (t) => {
         // An installation in one directory. Only root can change the user.
         const dir = fs.mkdtempSync(`${os.tmpdir()}/queen-spawn-`);
         const isRoot = process.getuid() === 0;
@@ -115,9 +114,11 @@ describe('plain spawn-fcgi', () => {
         await logged(`${dir}/data/queen.log`, /queen-pool/);
         const started = [pool, ...loops, ...(await alive()).map((match) => match[2])];
         changeSegment(20);
-        await assert.rejects(shell('queen upgrade'), /Run: queen down && queen up/);
-        await shell('queen down');
-        assert.deepEqual(started.filter((pid) => fs.existsSync(`/proc/${pid}/exe`)), []);
+        await assert.rejects(shell('queen upgrade'), /started by hand or by another supervisor: stop all its programs/);
+        await assert.rejects(shell('queen down'), /started another way/);
+        signal([pool, ...loops.map((pid) => -pid)], 'SIGTERM');
+        await until(() => !started.some((pid) => fs.existsSync(`/proc/${pid}/exe`)), 'the programs end');
+        await shell('queenctl shm-remove');
         assert.deepEqual(await alive(), [], 'the old segment is replaced');
 
         await shell('QUEEN_LOG_LEVEL=warn queen up');

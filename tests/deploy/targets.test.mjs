@@ -8,7 +8,7 @@ import path from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
-import { RELEASES, RUNNING_RELEASES } from '../lib/release.mjs';
+import { RELEASES } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
 import { QUICK_FILES } from '../pool/quick.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
@@ -82,7 +82,7 @@ describe('the selection of tests', () => {
 
         it('builds older releases only for a new migration', () => {
             assert.deepEqual(afterChange('echo >>sql/migrations/README.md').built, [RELEASES.at(-1)]);
-            assert.deepEqual(afterChange('touch sql/migrations/0002_second.sql').built, [RELEASES[0], RUNNING_RELEASES[0], RELEASES.at(-1)]);
+            assert.deepEqual(afterChange('touch sql/migrations/0002_second.sql').built, [RELEASES[0], RELEASES.at(-1)]);
             for (const env of [{}, { QUEEN_TEST_SHORT: '1', QUEEN_TEST_SOAK: '1' }]) assert.deepEqual(afterChange(':', env).built, RELEASES);
         });
     });

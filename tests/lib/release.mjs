@@ -9,10 +9,6 @@ import { SOAK } from './soak.mjs';
 
 /* Oldest first. */
 export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3', '4f6fa2b3'];
-/* Their hosts may keep running on the current schema. migrate refuses to run beside older ones. */
-export const RUNNING_RELEASES = RELEASES.slice(RELEASES.indexOf('0d308695'));
-/* Its upgrade is tested under load. */
-export const ROLLING_RELEASE = RELEASES.at(-1);
 
 function hasNewMigration() {
     const released = unchangedSince(checkout, RELEASES.at(-1));
@@ -20,14 +16,14 @@ function hasNewMigration() {
 }
 
 function releasesOfShortForm() {
-    return [...new Set([...(hasNewMigration() ? [RELEASES[0], RUNNING_RELEASES[0]] : []), RELEASES.at(-1)])];
+    return [...(hasNewMigration() ? [RELEASES[0]] : []), RELEASES.at(-1)];
 }
 
 /* Those that tests may build. */
 export const BUILT_RELEASES = process.env.QUEEN_TEST_SHORT && !SOAK ? releasesOfShortForm() : RELEASES;
 
-/* The test files that build an old release, which needs the git history. Their current versions cover the releases. */
-export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|released_broker|differential)\.test\.mjs$|\/(upgrade_data|differential)\//;
+/* The test files that build an old release, which needs the git history. */
+export const USES_HISTORY = /(upgrade|upgrade_seeding|upgrade_retries|upgrade_unreleased|differential)\.test\.mjs$|\/(upgrade_data|differential)\//;
 
 const git = (...args) => spawnSync('git', ['-C', checkout, ...args], { encoding: 'utf8' });
 

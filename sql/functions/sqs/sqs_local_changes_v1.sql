@@ -24,7 +24,7 @@ as $$
       and (
           select count(*)
           from pg_stat_activity a
-          where a.datname = current_database() and a.application_name = 'queen-timers'
+          where a.datname = current_database() and a.application_name like 'queen-timers %'
       ) <= 1
     having count(*) = 1; -- another one belongs to an earlier queue of that name
 $$;

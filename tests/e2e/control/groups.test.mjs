@@ -331,7 +331,7 @@ describe('a pop without wait', () => {
         // A claim reads the walks only after it has passed over the cursor.
         const release = await hold(c.instance, `${lockCursorsSql(queue)}; ${STOP_WALK_READS}`);
         const popped = c.queen.pop(queue, { consumerGroup });
-        const waiting = () => c.instance.psql("select pid from pg_stat_activity where application_name = 'queen-pop' and wait_event = 'relation'");
+        const waiting = () => c.instance.psql("select pid from pg_stat_activity where application_name like 'queen-pop %' and wait_event = 'relation'");
         await until(waiting, 'the claim has passed over the cursor').finally(release);
         const answer = await popped;
         assert.equal(answer.status, 200, answer.text);

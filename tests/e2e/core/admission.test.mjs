@@ -204,7 +204,7 @@ describe('slow reports', () => {
         await client.post('push', { items: [{ queue, payload: 1 }] });
         const release = await hold(c.instance, `${STOP_TRACE_LISTINGS}; ${STOP_GROUP_READS}`);
         const listing = client.get('traces/names');
-        await until(async () => await c.instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like '%report'") === '1', 'the listing');
+        await until(async () => await c.instance.psql("select count(*) from pg_stat_activity where wait_event_type = 'Lock' and application_name like 'queen-report %'") === '1', 'the listing');
         const look = client.get(`resources/queues/${queue}/why`);
         await until(() => c.instance.log('postgres').includes('statement timeout'), 'the look gives way').then(async () => {
             assert.equal((await c.queen.get('/health')).status, 200);

@@ -156,7 +156,7 @@ describe('calls that share a connection', () => {
     });
 
     it('the health check does not wait for a busy connection', { timeout: 30000 }, async () => {
-        const backend = Number(await until(() => c.instance.psql("select pid from pg_stat_activity where application_name = 'queen-admin' and client_port = -1 order by backend_start limit 1"), 'the backend'));
+        const backend = Number(await until(() => c.instance.psql("select pid from pg_stat_activity where application_name like 'queen-admin %' and client_port = -1 order by backend_start limit 1"), 'the backend'));
         process.kill(backend, 'SIGSTOP');
         const busy = send('GET', '/api/v1/system/kv-timers');
         try {

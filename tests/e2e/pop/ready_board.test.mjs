@@ -497,7 +497,7 @@ describe('polls that wait for a connection', () => {
     });
 
     /* As PostgreSQL does when it is stopped in good order. */
-    const endSessions = () => c.instance.psql("select count(pg_terminate_backend(pid)) from pg_stat_activity where application_name = 'queen-pop'");
+    const endSessions = () => c.instance.psql("select count(pg_terminate_backend(pid)) from pg_stat_activity where application_name like 'queen-pop %'");
 
     it('are answered at their deadline when the server ends the session of their common claim', async () => {
         const release = await hold(c.instance, STOP_CURSOR_WRITES);

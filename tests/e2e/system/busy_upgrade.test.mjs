@@ -9,6 +9,7 @@ import { startQueenctl } from '../../lib/queenctl.mjs';
 import { buildRelease, skipUnlessBuilt } from '../../lib/release.mjs';
 
 const RELEASE = '6ce9280';
+const OWN_CALLER = 'queen-pop r999999 host'; // one that the new schema serves
 // A try is so brief that a session for each look could miss them all.
 const AWAIT_NEXT_TRY = `set statement_timeout = '120s'; do $$ begin
     while not exists (select from pg_locks join pg_database d on d.oid = database where d.datname = current_database() and not granted) loop
@@ -80,10 +81,10 @@ describe(`a busy database of ${RELEASE}`, { skip: skipUnlessBuilt(RELEASE, 'the 
     const OPPOSITE = [['log_groups', 'queues'], ['log_walks', 'queues'], ['queues', 'log_groups'], ['queues', 'log_walks']];
 
     it("is migrated although Queen's calls take its tables in opposite orders", async (t) => {
-        assert.match(await assertMigrates(t, 'own', 'queen-pop', 'owner', OPPOSITE), /canceling statement due to user request/);
+        assert.match(await assertMigrates(t, 'own', OWN_CALLER, 'owner', OPPOSITE), /canceling statement due to user request/);
     });
 
-    it('is migrated by a role that may not cancel the calls', (t) => assertMigrates(t, 'unprivileged', 'queen-pop', 'reader', OPPOSITE.slice(0, 2)));
+    it('is migrated by a role that may not cancel the calls', (t) => assertMigrates(t, 'unprivileged', OWN_CALLER, 'reader', OPPOSITE.slice(0, 2)));
 
     it("cancels no other program's statement", async (t) => {
         assert.doesNotMatch(await assertMigrates(t, 'others', 'queen-report-tool', 'owner', OPPOSITE.slice(0, 2)), /canceling/);

@@ -73,7 +73,7 @@ describe('paths to the database', { concurrency: true }, () => {
         const queen = await startBroker(t, `host=tls.test port=${pooler.port} user=queen dbname=tls sslmode=verify-full sslrootcert=${file('crt')}`, mockResolver('tls', '127.0.0.1'));
         for (let count = 2; count <= 13; count++) {
             // libpq's buffer only grows, so each size needs a new connection. A pop on the old one would get 503, so wait for its end.
-            await server.psql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where datname = 'tls' and application_name = 'queen-pop'");
+            await server.psql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where datname = 'tls' and application_name like 'queen-pop %'");
             for (const queue of [`a${count}`, `b${count}`]) {
                 const bytes = queue[0] === 'a' ? 6000 : 6400;
                 for (let i = 0; i < count; i++) assert.equal((await queen.pushItems([{ queue, payload: randomBytes(bytes).toString('base64') }])).status, 201);
@@ -129,7 +129,7 @@ describe('paths to the database', { concurrency: true }, () => {
         const queen = await startBroker(t, `host=db.test port=${server.port} user=queen dbname=named`, mockResolver('named', '127.0.0.1'));
         mockResolver('named', '');
         try {
-            await endSessions('named', "application_name = 'queen-pop'");
+            await endSessions('named', "application_name like 'queen-pop %'");
             await soon(queen.push('q', ['a']), 'answer to a push');
             await soon(queen.take('q', ['a']), 'answer to a pop');
         } finally {
@@ -168,7 +168,7 @@ describe('paths to the database', { concurrency: true }, () => {
         await server.psql("alter database idle set idle_session_timeout = '1s'");
         const { instance } = await startBroker(t, url);
         await until(() => server.psql("select 1 from pg_stat_activity where datname = 'idle' and state_change < now() - interval '2 s'"), 'a long idle session');
-        await endSessions('idle', "application_name = 'queen-streams'");
+        await endSessions('idle', "application_name like 'queen-streams %'");
         await until(() => instance.log('worker').includes('connection lost'), 'the loss');
         assert.match(instance.log('worker'), /connection lost: terminating connection due to administrator command/);
         assert.doesNotMatch(instance.log('worker'), /idle-session|abnormally/);

@@ -26,7 +26,7 @@ describe('a silent primary', () => {
     });
 
     it('keeps its connections while no other server accepts writes', { timeout: 60000 }, async () => {
-        const sessions = () => primary.psql("select pid from pg_stat_activity where application_name = 'queen-push' order by 1");
+        const sessions = () => primary.psql("select pid from pg_stat_activity where application_name like 'queen-push %' order by 1");
         const earlier = await sessions();
         await standby.psql('alter system set log_connections = on');
         await standby.ctl('reload');

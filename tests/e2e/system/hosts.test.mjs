@@ -96,11 +96,11 @@ describe('hosts on one database', () => {
     const now = () => near.instance.psql('select clock_timestamp()');
     /* Until so many connections that are younger listen: their first statement does it. */
     const listening = (count, than) => until(async () => Number(await near.instance.psql(
-        `select count(*) from pg_stat_activity where application_name = 'queen-hosts' and state = 'idle' and query <> '' and backend_start > '${than}'`)) === count, `${count} listen`);
+        `select count(*) from pg_stat_activity where application_name like 'queen-hosts %' and state = 'idle' and query <> '' and backend_start > '${than}'`)) === count, `${count} listen`);
 
     it('connections that were lost', async () => {
         const before = await now();
-        await near.instance.psql("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'queen-hosts'");
+        await near.instance.psql("select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'queen-hosts %'");
         await listening(2, before);
         await (await wakes('after a reconnect')).complete();
     });

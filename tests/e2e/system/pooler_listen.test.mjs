@@ -32,6 +32,6 @@ for (const server_round_robin of [0, 1]) {
 it('listens on both channels in a session pool, also after a reconnect', async (t) => {
     const { server, channels } = await start(t, 'session');
     await until(() => channels().length === 2, 'both channels');
-    const ended = await server.psql("select pid, pg_terminate_backend(pid) from pg_stat_activity where application_name in ('queen-hosts', 'queen-keeper')");
+    const ended = await server.psql("select pid, pg_terminate_backend(pid) from pg_stat_activity where application_name ~ '^queen-(hosts|keeper) '");
     await until(() => channels(ended.match(/\d+/g)).length === 2, 'both channels again');
 });

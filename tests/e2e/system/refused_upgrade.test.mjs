@@ -1,61 +1,141 @@
-// migrate beside the newest release that must stop. upgrade.test.mjs has the refusal of each release on its own schema.
+// An upgrade from this build to a later one whose schema does not serve it. upgrade.test.mjs has the refusal of each release.
 import assert from 'node:assert/strict';
+import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
-import { checkout, Instance, run } from '../../lib/instance.mjs';
-import { Queen } from '../../lib/queen.mjs';
+import { Instance, run, signal, startInstance } from '../../lib/instance.mjs';
+import { buildNext, reloadWith } from '../../lib/next_build.mjs';
+import { databaseUrl, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
+import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
-import { importRelease, RELEASES, RUNNING_RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 
-const [RELEASE, SUCCESSOR] = RELEASES.slice(-RUNNING_RELEASES.length - 1);
-const REFUSAL = /hosts of a release before [\d.]+ are connected.*Nothing was changed.*stop Queen and start it again/;
+const TOO_OLD = /this host is too old for the database, which serves revision \d+ and later/;
+const SHORT_NAME = os.hostname().slice(0, 30); // application_name may cut it
 
-describe(`a host of ${RELEASE} beside one of ${SUCCESSOR}`, { skip: skipUnlessBuilt(RELEASE, 'the test of a refused upgrade') }, () => {
-    let old, previous;
-    const url = (user = 'queen') => `host=${previous.runDir}/postgres user=${user} dbname=queen`;
-    const start = async (commit, env) => (await importRelease(commit)).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '', ...env } });
-    const functions = () => previous.psql('select count(*), max(applied_at) from queen.schema_functions');
+let next, server;
+
+before(async () => {
+    next = await buildNext({ compatible: false });
+    server = await startPostgres();
+}, { timeout: 600000 });
+
+after(async () => {
+    await server?.remove();
+    next?.remove();
+});
+
+const migrate = (url) => run(`${next.directory}/bin/queenctl`, ['migrate'], { env: { QUEEN_DATABASE_URL: url } });
+const refusal = (words, route) => new RegExp(`${words} too old for the new schema. Nothing was changed. Stop Queen.*Connected: ${RegExp.escape(SHORT_NAME)}\\S* ${route}`);
+
+/* Two hosts of this build on a new database. through: resolves to the server or a pooler before it. */
+function useHosts(database, through) {
+    const c = { sql: (text) => server.psql(text, { database }) };
+    const state = () => c.sql('select (select count(*) from queen.schema_migrations), (select max(applied_at) from queen.schema_functions)');
+    let entry, unchanged;
 
     before(async () => {
-        previous = await start(SUCCESSOR);
-        old = new Queen(await start(RELEASE, { QUEEN_DATABASE_URL: url() }));
+        await server.psql(`create database ${database}`);
+        entry = await through();
+        c.url = databaseUrl([entry], { database });
+        const env = { QUEEN_DATABASE_URL: c.url, QUEEN_PUSH_SPOOL_AFTER_MS: '0', QUEEN_ACK_REGISTRY_MB: '8' };
+        for (const name of ['first', 'second']) c[name] = new Queen(await startInstance({ workers: 1, env }));
+        unchanged = await state();
     }, { timeout: 600000 });
 
     after(async () => {
-        old?.close();
-        await old?.instance.stop();
-        await previous?.stop();
+        for (const host of [c.first, c.second]) {
+            host?.close();
+            await host?.instance.stop();
+        }
+        if (entry !== server) await entry?.remove();
     });
 
-    it('refuses its own reload, and keeps serving', async () => {
-        const installed = await functions();
-        const env = { ...old.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR };
-        await assert.rejects(run(`${checkout}/deploy/queen.sh`, ['reload'], { env }), REFUSAL);
-        assert.equal(await functions(), installed);
-        await old.push('kept', ['a']);
+    c.assertUnchanged = async () => assert.equal(await state(), unchanged);
+    return c;
+}
+
+const withNext = ({ instance }) => new Instance({ ...instance, env: { ...instance.env, QUEEN_BUILD_DIR: next.directory } });
+
+/* The second host has missed the migration, and is frozen. */
+function itShutsOutTheSecondHost(c) {
+    it('lets a host that has missed the migration store nothing, and says why', async () => {
+        signal(c.second.instance.processes(), 'SIGCONT');
+        assert.equal((await c.second.pushItems([{ queue: 'late', transactionId: 'a', payload: { t: 'a' } }])).json[0].status, 'buffered');
+        await until(async () => (await c.second.get('/health')).status === 503, 'the host is unhealthy');
+        for (const program of ['worker', 'keeper']) await until(() => TOO_OLD.test(c.second.instance.log(program)), `the ${program} logs the cause`);
+        assert.equal((await c.first.get('/api/v1/resources/queues/late')).status, 404);
     });
 
-    it('is upgraded by a stop and a start', async () => {
-        const installed = await functions();
-        old.instance = new Instance({ ...old.instance, env: { ...old.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
-        await old.instance.down();
-        await old.instance.up();
-        assert.notEqual(await functions(), installed);
-        await old.take('kept', ['a']);
+    it('refuses to start that host, and stores its spool after its upgrade', async () => {
+        await c.second.instance.down();
+        await assert.rejects(c.second.instance.up(), TOO_OLD);
+        assert.match((await queenctl(c.url, ['doctor'])).output, new RegExp(`^error: +schema: ${TOO_OLD.source}`, 'm'));
+        await withNext(c.second).up();
+        await c.first.take('late', ['a'], {}, { waitMs: 60000 });
+    });
+}
+
+describe('an upgrade that needs a stop', () => {
+    const c = useHosts('direct', () => server);
+
+    it('is refused beside running hosts, which it names', async () => {
+        await assert.rejects(migrate(c.url), refusal('hosts are connected that are', 'from 127.0.0.1'));
+        await c.assertUnchanged();
     });
 
-    it('leaves hosts of which migrate only warns, if it cannot read their statements', async () => {
-        await previous.psql(`create role other login; grant all on schema queen to other; grant all on all tables in schema queen to other;
-            grant all on all functions in schema queen to other;
-            insert into queen.schema_functions (name, checksum) values ('gone.sql', '')`);
-        const { code, output } = await queenctl(url('other'), ['migrate']);
-        assert.equal(code, 0, output);
-        assert.match(output, /role other cannot tell the release of a connected host/);
+    it("is refused by an owner that cannot see the hosts' addresses", async (t) => {
+        t.after(() => c.sql('reassign owned by other to queen'));
+        await c.sql(`create role other login; alter schema queen owner to other; grant all on all tables in schema queen to other;
+            alter function queen.session_is_own_v1 owner to other`);
+        await assert.rejects(migrate(databaseUrl([server], { database: 'direct', user: 'other' })), refusal('hosts are connected that are', 'as role queen'));
+        await c.assertUnchanged();
     });
 
-    it('does not keep other hosts from starting if it starts after the migration', async (t) => {
-        const installed = await functions(), late = await start(RELEASE, { QUEEN_DATABASE_URL: url() });
-        t.after(() => late.stop());
-        assert.equal((await queenctl(url(), ['migrate'])).code, 0);
-        assert.equal(await functions(), installed);
+    it('does not stop this host while another is connected, even a frozen one', async () => {
+        const { worker } = c.first.instance.pids();
+        signal(c.second.instance.processes(), 'SIGSTOP');
+        await assert.rejects(reloadWith(c.first.instance, next), /Queen was not restarted.*stop Queen on all of them \(make down\)/);
+        await c.assertUnchanged();
+        assert.deepEqual(c.first.instance.pids().worker, worker);
     });
+
+    it('restarts the only connected host, which keeps its acks, leases and spool', async () => {
+        const { first } = c, lease = { batch: 1, leaseSeconds: 3600 };
+        await c.sql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where application_name like 'queen-%'"); // the frozen host is cut off
+        await until(async () => (await first.get('/health')).status === 200, 'this host connects again');
+        await until(async () => (await first.pushItems([{ queue: 'ready', payload: 1 }])).json[0].status === 'queued', 'pushes are stored again');
+        await first.push('kept', ['acked', 'leased']);
+        await (await first.take('kept', ['acked'], lease)).complete();
+        const leased = await first.take('kept', ['leased'], lease, { waitMs: 30000 });
+        await first.post('/api/v1/system/maintenance', { enabled: true });
+        assert.equal((await first.pushItems([{ queue: 'kept', transactionId: 'spooled', payload: { t: 'spooled' } }])).json[0].status, 'buffered');
+
+        assert.match(await reloadWith(first.instance, next), /^restarting[^]*^Queen is up/m);
+        await first.post('/api/v1/system/maintenance', { enabled: false });
+        await leased.complete();
+        await first.take('kept', ['spooled'], {}, { waitMs: 60000 });
+    });
+
+    itShutsOutTheSecondHost(c);
+});
+
+describe('an upgrade that needs a stop, behind PgBouncer', () => {
+    // The pool gives out its most recently used session first, as by default, so idle ones keep their names.
+    const c = useHosts('pooled', () => startPgBouncer(server, 'transaction', { server_round_robin: 0 }));
+
+    it('is refused beside a running host, and stops none', async () => {
+        await c.second.push('warm', ['a']);
+        await until(async () => await c.sql("select count(*) from pg_stat_activity where datname = 'pooled' and state = 'idle' and application_name like 'queen-%'") > 1, 'idle sessions');
+        signal(c.second.instance.processes(), 'SIGSTOP');
+        await assert.rejects(migrate(c.url), refusal('hosts are connected that are', 'through the pooler'));
+        await assert.rejects(reloadWith(c.first.instance, next), /Queen was not restarted/);
+        await c.assertUnchanged();
+    });
+
+    it('ignores the idle sessions that keep the name of a stopped host', async () => {
+        await c.first.instance.down();
+        assert.notEqual(await c.sql("select count(*) from pg_stat_activity where datname = 'pooled' and application_name like 'queen-%'"), '0');
+        await withNext(c.first).up();
+    });
+
+    itShutsOutTheSecondHost(c);
 });

@@ -10,7 +10,7 @@ import { unique, until, useQueen } from '../../lib/queen.mjs';
 const c = useQueen({ workers: 1, env: { QUEEN_ACK_CONNECTIONS: '1', ...holding(WARM_UP) } });
 
 const endSessions = (lanes) => c.instance.psql(`select pg_terminate_backend(pid, 30000) from pg_stat_activity
-    where application_name ~ '^queen-(${lanes})$'`);
+    where application_name ~ '^queen-(${lanes}) '`);
 
 /** Blocks the first connection for pops, so that a second one must deliver a message. */
 async function popOnExtraConnection() {

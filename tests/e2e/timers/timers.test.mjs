@@ -445,7 +445,7 @@ describe('timers across failures', () => {
         const queue = unique('t');
         const results = await run(c, due(queue, 100, (i) => 300 + i * 20));
         for (let i = 0; i < 5; i++) {
-            await c.instance.psql(`select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'queen-timers'`);
+            await c.instance.psql(`select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'queen-timers %'`);
             await sleep(200); // spreads the breaks over the timers
         }
         assertOnce(await drain(c, queue, 100), results);

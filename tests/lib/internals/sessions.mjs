@@ -14,7 +14,7 @@ export const IS_OWN_SESSION = 'queen.session_is_own_v1(application_name)';
 
 /* When a keeper last looked for other hosts with waiting polls, or '' if it has run another statement since. */
 export const lastLookForHosts = (instance) =>
-    instance.psql("select query_start from pg_stat_activity where application_name = 'queen-hosts' and query ~ 'host_waits'");
+    instance.psql("select query_start from pg_stat_activity where application_name like 'queen-hosts %' and query ~ 'host_waits'");
 
 /* What the text of a statement contains, in pg_stat_activity or PostgreSQL's log. */
 export const STATEMENTS = { deleteQueue: 'queue_delete_v', replay: 'dlq_move', search: 'search_step_v', tracesByName: 'traces_by_name' };

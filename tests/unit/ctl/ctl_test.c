@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "base/settings.h"
 #include "../postgres_fixture.h"
 #include "../process_fixture.h"
+#include "base/settings.h"
 #include "shm/slots.h"
 
 #include <glob.h>
@@ -82,7 +82,8 @@ static void migrate_concurrently(void **)
         assert_int_equal(process_wait(pids[i]), 0);
         (void)unlink(file[i]);
     }
-    assert_int_equal(COUNT("queen.schema_migrations"), files_of("sql/migrations/*.sql"));
+    assert_int_equal(COUNT("queen.schema_migrations where number <> 2"),
+                     files_of("sql/migrations/*.sql"));
     assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
     assert_true(COUNT("pg_proc where pronamespace = 'queen'::regnamespace") > 0);
     /* Nothing is left to do. */

@@ -86,7 +86,8 @@ static void every_type(void **)
                " $10::text, $11::text, $12::text, $13::text), $1, $2, $3, $4, $5, $6, $7, $9,"
                " array[7, 6, -8], '{}'::int8[], '1970-01-01 00:00:01.000001'::timestamptz,"
                " '{\"a\":1}'::jsonb, concat_ws('|', current_setting('timezone'),"
-               " current_setting('client_encoding'), current_setting('application_name'))",
+               " current_setting('client_encoding'),"
+               " substring(current_setting('application_name') from '^(.*) r[0-9]+ '))",
         .param_count = 13,
         .types = {PG_BOOL, PG_INT4, PG_INT8, PG_TEXT, PG_BYTEA, PG_UUID, PG_TEXT, PG_INT4_ARRAY,
                   PG_INT8_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_BOOL_ARRAY}};
@@ -275,7 +276,7 @@ static void notifications(void **)
         run_jobs(1);
         run_until(heard_once);
         postgres_ask(&pg, "select pg_terminate_backend(pid, 10000) from pg_stat_activity"
-                          " where application_name = 'queen-test'");
+                          " where application_name like 'queen-test %'");
         run_until(lane_lost_one);
     }
     pg_lane_free(lane);

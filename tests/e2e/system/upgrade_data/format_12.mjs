@@ -1,7 +1,7 @@
-// What the release after 1.1.0 was the first to store.
+// What 1.2.0 was the first to store.
 import assert from 'node:assert/strict';
 import { until } from '../../../lib/queen.mjs';
-import { copies, placeOf } from '../../../lib/readers.mjs';
+import { copies, placeOf, pushEvents } from '../../../lib/readers.mjs';
 import { get, post, queen, WAIT } from './client.mjs';
 
 const ackOf = ({ transactionId, partitionId, leaseId }, more) => ({ transactionId, partitionId, leaseId, status: 'completed', ...more });
@@ -25,6 +25,25 @@ export const FORMAT_12 = {
             await post(`/api/v1/consumer-groups/${placeOf('apart.copies')}/queues/apart.source/seek`, { timestamp: '2000-01-01T00:00:00Z' });
             assert.equal(await newCopies(), 0);
             assert.deepEqual((await get('/api/v1/resources/queues/apart.copies')).routeCounts.from, [{ queue: 'apart.source', judged: 2, matched: 2 }]);
+        };
+    },
+
+    async 'conditions with or, not, contains, an array and an empty list'() {
+        const forms = [
+            ['data.n = 1 or data.n = 2', ['one', 'two']],
+            ['not (data.n = 1)', ['two', 'none']],
+            ['data.n not exists', ['none']],
+            ["data.tags contains 'a'", ['one']],
+            ['data.tags = []', ['two']],
+            ['data.n in ()', []],
+        ];
+        await queen.configure('logic.source');
+        for (const [n, [where]] of forms.entries()) await queen.configure(`logic.${n}`, { from: 'logic.source', where });
+        return async () => {
+            await pushEvents(queen, 'logic.source', [['one', { n: 1, tags: ['a'] }], ['two', { n: 2, tags: [] }], ['none', {}]]);
+            for (const [n, [where, expected]] of forms.entries()) {
+                assert.deepEqual((await copies(queen, `logic.${n}`, 'logic.source')).map((message) => message.transactionId), expected, where);
+            }
         };
     },
 
