@@ -8,9 +8,11 @@
 
 enum {
     SAMPLES = 5,
-    SLOW_MS = 2,     /* from here on, single messages mostly wait for commits */
     LIMIT_MS = 5000, /* for one commit */
 };
+
+/* From here on, single messages mostly wait for commits. */
+static constexpr int SLOW_MS = 2;
 
 /* A broker needs this function only with synchronous standbys, so a role may lack it. */
 static const char denied_sql[] =

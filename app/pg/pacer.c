@@ -14,8 +14,10 @@ enum {
     /* Below this, a convoy takes about as long to come back as a commit would. */
     PACER_SLOW_COMMIT_US = 3000,
     PACER_EARLY_MS = 1,    /* by then, a small statement has reached its commit */
-    PACER_PAUSE_MAX = 128, /* statements; a trial that always fails then costs under 1% */
 };
+
+/* In statements. A trial that always fails then costs under 1%. */
+static constexpr double PACER_PAUSE_MAX = 128;
 
 static uint64_t at_most(uint64_t value, uint64_t limit)
 {

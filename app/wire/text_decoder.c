@@ -13,7 +13,7 @@ static size_t decoder_detect(struct text_decoder *decoder, struct slice raw, boo
 {
     static const struct {
         struct slice mark;
-        int encoding;
+        enum text_encoding encoding;
         size_t skipped;
     } marks[] = {
         {{"\xff\xfe\0\0", 4}, TEXT_UTF8, 0}, /* UTF-32 stays as it is, so that an error names it */

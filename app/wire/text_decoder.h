@@ -4,9 +4,11 @@
 
 #include "base/buf.h"
 
+enum text_encoding { TEXT_UNKNOWN, TEXT_UTF8, TEXT_UTF16_LE, TEXT_UTF16_BE };
+
 /* Starts zeroed. */
 struct text_decoder {
-    enum { TEXT_UNKNOWN, TEXT_UTF8, TEXT_UTF16_LE, TEXT_UTF16_BE } encoding;
+    enum text_encoding encoding;
     char held[4]; /* the start of a mark or character that the next bytes complete */
     size_t held_count;
 };

@@ -14,7 +14,7 @@ static const struct scenario *const scenarios[] = {
     &scenario_remote, &scenario_step,     &scenario_step_kv,  &scenario_renew, &scenario_kv,
     &scenario_flood,  &scenario_sqs_send, &scenario_sqs_drain};
 
-[[noreturn]] static void usage(void)
+[[gnu::noreturn]] static void usage(void)
 {
     fprintf(stderr, "usage: loadgen --scenario NAME [options]\n"
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Tries a clone of HEAD in bare Debian roots, where the project's own scripts must install all but make.
-# Needs root. The output of each step goes to build/debian/SUITE-STEP.log.
+# Tries a clone of HEAD in bare Debian roots, where the project's own scripts must install all but make, Node and Python.
+# Needs root, and micromamba for the steps that run tests. The output of each step goes to build/debian/SUITE-STEP.log.
 #
 #   run.sh                            the STEPS (run test deb; see inside.sh) on the SUITES (bookworm trixie)
 #   run.sh enter SUITE [COMMAND...]   a shell or a command in a kept root, with its clone updated to HEAD
@@ -15,6 +15,7 @@ cache=${QUEEN_TEST_CACHE:-/var/cache/queen-test-debian}
 logs=$checkout/build/debian
 commit=$(git -C "$checkout" rev-parse HEAD)
 CLONE=/srv/queen
+LANGUAGES=/opt/languages
 
 die() {
     echo "$*" >&2
@@ -62,6 +63,15 @@ update_root() {
     printf '[global]\ncert = /root/npm-ca.pem\n' >"$1/etc/pip.conf"
 }
 
+# add_languages ROOT: the tests need a newer Node and Python than Debian's. make run is tried without them.
+add_languages() {
+    local program
+    [ ! -e "$1/usr/local/bin/python3" ] || return 0
+    micromamba create --yes --quiet --prefix "$1$LANGUAGES" --relocate-prefix $LANGUAGES --override-channels --channel conda-forge \
+        nodejs=26 python=3.15 pip
+    for program in node npm npx python3; do ln -sf "$LANGUAGES/bin/$program" "$1/usr/local/bin"; done
+}
+
 [ "$(id -u)" -eq 0 ] || die 'make test-debian needs root, for debootstrap and chroot'
 if [ "${1:-}" = enter ]; then
     root=$cache/${2:?usage: $0 enter SUITE [COMMAND...]}
@@ -94,6 +104,7 @@ for suite in "${suites[@]}"; do
         [ "$step" != arm64 ] || root+=-arm64
         [ -d "$root" ] || copy_bare_root "$suite" "$root"
         update_root "$root"
+        [[ ! $step =~ ^(deps|check|test)$ ]] || logged "$suite-languages" add_languages "$root"
         logged "$suite-$step" in_root "$root" env -C $CLONE QUEEN_TEST_SECOND_RUN="${QUEEN_TEST_SECOND_RUN:-}" \
             tests/debian/inside.sh "$step" || failed+=("$suite-$step")
     done

@@ -6,7 +6,8 @@
 
 #include <stdint.h>
 
-enum { DURATION_SECOND_MS = 1000, DURATION_MAX_DAYS = 36500 };
+static constexpr int DURATION_SECOND_MS = 1000;
+static constexpr int DURATION_MAX_DAYS = 36500;
 
 /* Reads whole numbers with units, such as 90s, 1h30m or "2 days", of up to DURATION_MAX_DAYS.
  * False unless that is a whole number of units of unit_ms; *count is that number. */

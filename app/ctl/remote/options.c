@@ -126,7 +126,7 @@ static bool options_parse_number(int id, const char *value, int64_t *number)
 
 bool options_parse_cooldown(const char *value, int64_t *ms)
 {
-    enum { MOST_MS = 86400 * DURATION_SECOND_MS };
+    constexpr int MOST_MS = 86400 * DURATION_SECOND_MS;
     if (value[strspn(value, "0123456789.")] != '\0')
         return duration_parse(value, 1, ms) && *ms >= 0 && *ms <= MOST_MS;
     char *end;

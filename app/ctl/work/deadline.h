@@ -6,7 +6,7 @@
 
 #include <time.h>
 
-enum { SECOND_MS = 1000 };
+static constexpr int SECOND_MS = 1000;
 
 /* A time that clock_mono_ms() does not reach. */
 #define NEVER UINT64_MAX

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-enum { DELAY_MAX_S = 365 * 86400 };
+static constexpr int DELAY_MAX_S = 365 * 86400;
 
 struct exchange {
     struct job *job;

@@ -5,7 +5,8 @@
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 
-enum { DELAY_MAX_SECONDS = 3650 * 86400, RESULT_MAX_BYTES = 64 << 10 };
+static constexpr int DELAY_MAX_SECONDS = 3650 * 86400;
+static constexpr int RESULT_MAX_BYTES = 64 << 10;
 
 bool ack_item_takes_delay(const struct ack_item *item)
 {

@@ -7,7 +7,9 @@
 #include "worker/core/scope.h"
 #include "worker/timers/timer_ops.h"
 
-enum { FLOW_KEY_MAX_BYTES = 512, FLOW_MAX_CONCURRENCY = 10000, FLOW_MAX_COOLDOWN_S = 86400 };
+static constexpr int FLOW_KEY_MAX_BYTES = 512;
+static constexpr int FLOW_MAX_CONCURRENCY = 10000;
+static constexpr int FLOW_MAX_COOLDOWN_S = 86400;
 
 struct flow {
     struct slice key, after; /* after is empty if it was not given */

@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-enum { US_PER_S = 1000000 };
+static constexpr int US_PER_S = 1000000;
 
 PG_STATEMENT(delay_statement, "push_delayed",
              "select " STORE_COLUMNS ", timer_status, txn, postpones"

@@ -22,7 +22,9 @@
 #define SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV (1UL << 5)
 #endif
 
-enum { MAX_HELD = 4096, MAX_DELAY_MS = 1000, NS_PER_S = 1000000000 };
+static constexpr int MAX_HELD = 4096;
+static constexpr int MAX_DELAY_MS = 1000;
+static constexpr int NS_PER_S = 1000000000;
 
 static int64_t now_ns(void)
 {

@@ -16,7 +16,7 @@ static const struct peer_scenario *const scenarios[] = {&peer_scenario_push, &pe
                                                         &peer_scenario_next};
 #define COUNT(a) (sizeof(a) / sizeof *(a))
 
-[[noreturn]] static void usage(void)
+[[gnu::noreturn]] static void usage(void)
 {
     fprintf(stderr, "usage: peer-loadgen --peer NAME --scenario NAME --port N [options]\n"
                     "  --port N          the broker on 127.0.0.1\n" OPTIONS_HELP

@@ -1,7 +1,7 @@
 /* What the claims of a signed token make of its caller, under each of the claim settings. */
 #include "auth/token.h"
-#include "wire/base64.h"
 
+#include "wire/base64.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -11,7 +11,9 @@
 
 #include <cmocka.h>
 
-enum { EPOCH_S = 100000, HOUR_S = 3600, JOBS = 128 };
+static constexpr int EPOCH_S = 100000;
+static constexpr int HOUR_S = 3600;
+static constexpr int JOBS = 128;
 
 /* What happens. The ends of a run also release the job. */
 enum step { FETCH = 1, EMPTY, START, RESUME, ANSWER, CRASH, SHARED_CRASH, TIMEOUT, THROTTLE };
