@@ -62,7 +62,7 @@ install-help:
 	$(Q)install -D -m 644 deploy/queenctl.bash "$(DESTDIR)$(PREFIX)/share/bash-completion/completions/queenctl"
 
 # The manual links to the READMEs beside the code, so they are installed with it. The content of docs/ moves
-# up one level, and the links follow. The tests of earlier releases use this file with their own, fewer pages.
+# up one level, and the links follow.
 install_pages = set -e; for page in $(wildcard $1); do sed '$($2)' $$page | install -D -m 644 /dev/stdin "$(TO_DOC)/$${page\#docs/}"; done
 LINKS_OF_MANUAL  := s|](\.\./|](|g
 LINKS_OF_RECIPES := s|](\.\./\.\./|](../|g

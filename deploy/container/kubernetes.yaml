@@ -48,6 +48,9 @@ spec:
   serviceName: queen-pods
   replicas: 2
   podManagementPolicy: Parallel
+  # A pod does not start beside pods that are too old for its schema. For such an upgrade, scale to 0 first.
+  updateStrategy:
+    type: RollingUpdate
   selector:
     matchLabels:
       app.kubernetes.io/name: queen

@@ -121,12 +121,6 @@ schema_version() {
     queenctl pg psql -Atc 'select max(number) from queen.schema_migrations'
 }
 
-install_release_again() {
-    cp /release.deb "/queen_$(dpkg-deb -f /release.deb Version)_test.deb"
-    (cd / && manual operations.md 'Going back' 1)
-    await serves_version_of /release.deb
-}
-
 case_install() {
     mkdir /build
     cp /first.deb /build/queen_0_test.deb
@@ -373,8 +367,13 @@ case_from_release() {
     push old
     rm -rf /var/backups/queen*
     manual /release/docs/operations.md 'Backup and restore' 1
-    dpkg -i /first.deb
+    curl -fsS "$api/system/maintenance" -d '{"enabled":true}'
+    says buffered curl -fsS "$api/push" -d '{"items":[{"queue":"spooled","payload":1}]}'
+    says 'needs a restart' dpkg -i /first.deb
     await serves_version_of /first.deb
+    runs_installed_programs
+    curl -fsS "$api/system/maintenance" -d '{"enabled":false}'
+    await says '"data":1' curl -fsS "$api/pop/queue/spooled"
     consume old
     manual operations.md 'Backup and restore' 2
     await healthy
@@ -395,7 +394,8 @@ END
     fails 'error: +upgrade: NOT finished' queenctl doctor
     # If both releases have the same functions, the older one would also apply that file.
     queenctl pg psql -c 'alter event trigger refuse disable'
-    install_release_again
+    dpkg -i /release.deb
+    await serves_version_of /release.deb
     says $'\nhealthy' queen status
     round_trip back
     queenctl pg psql -c "$NEED_MIGRATION" -c 'alter event trigger refuse enable'
@@ -409,7 +409,7 @@ END
 }
 
 case_back_to_release() {
-    local old new
+    local old
     install_release
     push before
     old=$(schema_version)
@@ -417,21 +417,15 @@ case_back_to_release() {
     bash -exc "$(sed -n 's/.*keep the old package and run `\(.*\)`\.$/\1/p' /docs/operations.md)"
     dpkg -i /first.deb
     await serves_version_of /first.deb
-    new=$(schema_version)
-    push kept
     push lost
-    for _ in 1 2; do install_release_again; done
-    consume kept
-    systemctl restart queen.target
-    round_trip restarted
-    [ "$(schema_version)" = "$new" ]
-    [ "$new" = "$old" ] || says 'warning: +schema: .* is newer' queenctl doctor
     queen backup /var/backups/queen-newer.dump
-    systemctl stop queen.target
-    [ "$new" = "$old" ] || fails 'this release cannot use the backup' queen restore /var/backups/queen-newer.dump
+    cp /release.deb "/queen_$(dpkg-deb -f /release.deb Version)_test.deb"
+    for _ in 1 2; do (cd / && manual operations.md 'Going back' 1); done
+    fails '' systemctl is-active queen.target
+    fails 'this release cannot use the backup' queen restore /var/backups/queen-newer.dump
     for _ in 1 2; do
         manual operations.md 'Going back' 2
-        await healthy
+        await serves_version_of /release.deb
         [ "$(schema_version)" = "$old" ]
         consume before
         is_empty lost
@@ -460,8 +454,11 @@ case_from_release_restricted() {
     fails 'queenctl migrate as its owner.*was not restarted.*run queen upgrade' queen upgrade
     [ "$(main_pid queen-workers)" = "$pool" ]
     serves_version_of /release.deb
+    fails 'too old for the new schema' bash -exc "$(block security.md "$section" 3 | sed s/HOST/127.0.0.1/)"
+    systemctl stop queen.target
     for _ in 1 2; do
         bash -exc "$(block security.md "$section" 3 | sed s/HOST/127.0.0.1/)"
+        systemctl start queen.target
         await serves_version_of /first.deb
         round_trip migrated
     done
@@ -474,7 +471,7 @@ case_from_release_spawn_fcgi() {
     manual /release/docs/nginx.md 'Start Queen'
     await healthy
     push old
-    says 'reloaded|Queen is up' dpkg -i /first.deb
+    says 'Queen is up' dpkg -i /first.deb
     await serves_version_of /first.deb
     consume old
     manual nginx.md Upgrades

@@ -7,7 +7,7 @@ import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
 import { get, IDS, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, useClient } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
-import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
+import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, TENTH_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
 const FIRST_RELOADED = RELEASES.indexOf('9f7c862c'); // 1.0.0
 
@@ -36,7 +36,8 @@ for (const commit of RELEASES) {
         const isFirst = commit === RELEASES[0];
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
-        const undrained = isFirst ? UNDRAINED : { ...UNDRAINED, ...SECOND_RELEASE_UNDRAINED, ...(RELEASES.indexOf(commit) >= 8 && NINTH_RELEASE_UNDRAINED) };
+        const from = (index, data) => RELEASES.indexOf(commit) >= index && data;
+        const undrained = { ...UNDRAINED, ...from(1, SECOND_RELEASE_UNDRAINED), ...from(8, NINTH_RELEASE_UNDRAINED), ...from(9, TENTH_RELEASE_UNDRAINED) };
         const checks = {};
         let release, refusal;
 
@@ -57,7 +58,7 @@ for (const commit of RELEASES) {
                 await queen.instance.up();
             }
             const spoolHolds = (count) => until(async () => (await get('/api/v1/system/maintenance')).bufferedMessages === count, `${count} spooled messages`);
-            await spoolHolds(IDS.length * (isFirst ? 1 : 2));
+            await spoolHolds(IDS.length * (isFirst ? 1 : 2) + ('the spooled job of a task' in undrained ? 1 : 0));
             assert.equal(await queen.instance.psql('select count(*) from queen.outbox'), isFirst ? '0' : '1');
             await post('/api/v1/system/maintenance', { enabled: false });
             await spoolHolds(0);

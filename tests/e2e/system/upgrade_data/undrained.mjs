@@ -31,3 +31,14 @@ export const NINTH_RELEASE_UNDRAINED = {
         return async () => assertKept((await take('outbox', ['t0'])).messages, [{ id, data: { n: 1 }, ...ATTRIBUTES }]);
     },
 };
+
+export const TENTH_RELEASE_UNDRAINED = {
+    async 'the spooled job of a task'() {
+        await post('/api/v1/definitions/create', { queues: { 'spooled.task': { options: { retryLimit: 20 } } } });
+        const pushed = await post('/api/v1/push', { items: items('spooled.task').slice(0, 1) }, { headers: { 'Queen-Task': 'plain' } });
+        return async () => {
+            assertPushed(await take('spooled.task', ['t0']), pushed);
+            assertKept((await get('/api/v1/resources/queues/spooled.task')).options, { leaseScope: 'message', retryLimit: 20 });
+        };
+    },
+};

@@ -1,0 +1,54 @@
+// queen upgrade on an installed 1.2.0 that is running. tests/package/booted.sh tries it with the package and systemd.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { it } from 'node:test';
+import { checkout, freePort, run } from '../lib/instance.mjs';
+import { Queen } from '../lib/queen.mjs';
+import { buildRelease, importRelease, skipUnlessBuilt } from '../lib/release.mjs';
+import { isRoot, scratchDirectory } from './lib/setup.mjs';
+
+const RELEASE = '4f6fa2b3';
+
+it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses nothing', { skip: skipUnlessBuilt(RELEASE, 'the upgrade of an installation'), timeout: 600000 }, async (t) => {
+    const prefix = scratchDirectory(), runDir = `${prefix}/var/lib/queen`, port = await freePort();
+    const options = { env: { PATH: `${prefix}/bin:${process.env.PATH}` }, cwd: '/' };
+    const command = (name) => run('queen', [name], options);
+    const install = (tree) => run('make', ['-s', '-o', 'all', '-C', tree, 'install-programs', 'install-nginx', 'install-dashboard', `PREFIX=${prefix}`]);
+    const pool = () => fs.readFileSync(`${runDir}/pid/worker.pid`, 'utf8');
+    const queen = new Queen({ url: `http://127.0.0.1:${port}` });
+    const lease = { batch: 1, leaseSeconds: 3600 };
+    let other;
+
+    await install(await buildRelease(RELEASE));
+    for (const folder of ['etc/queen', 'var/lib/queen']) fs.mkdirSync(`${prefix}/${folder}`, { recursive: true });
+    if (isRoot) await run('chown', ['queen:', runDir]);
+    fs.writeFileSync(`${prefix}/etc/queen/queen.env`, `QUEEN_PORT=${port}\nQUEEN_WORKERS=1\nQUEEN_DISK_RESERVE_MB=64\n`);
+    t.after(async () => {
+        queen.close();
+        await other?.stop();
+        await command('down');
+        fs.rmSync(prefix, { recursive: true });
+    });
+    await command('up');
+    const env = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8', QUEEN_DATABASE_URL: `host=${runDir}/postgres user=queen dbname=queen` };
+    other = await (await importRelease(RELEASE)).startInstance({ workers: 1, env });
+
+    await install(checkout);
+    const oldPool = pool();
+    await assert.rejects(command('upgrade'), /Connected: a release before 2.0.0[^]*was not restarted.*stop Queen on all of them \(queen down\)/);
+    assert.equal(pool(), oldPool);
+    await other.down();
+
+    await queen.push('kept', ['acked', 'leased']);
+    await (await queen.take('kept', ['acked'], lease)).complete();
+    const leased = await queen.take('kept', ['leased'], lease, { waitMs: 30000 });
+    await queen.post('/api/v1/system/maintenance', { enabled: true });
+    assert.equal((await queen.pushItems([{ queue: 'kept', transactionId: 'spooled', payload: { t: 'spooled' } }])).json[0].status, 'buffered');
+
+    assert.match(await command('upgrade'), /^restarting[^]*^Queen is up/m);
+    assert.doesNotMatch(await command('status'), /upgrade:/);
+    await queen.post('/api/v1/system/maintenance', { enabled: false });
+    await leased.complete();
+    await queen.take('kept', ['spooled'], {}, { waitMs: 60000 });
+    await assert.rejects(other.up(), /Queen 2.0.0 or later is required/);
+});
