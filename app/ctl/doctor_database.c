@@ -177,6 +177,19 @@ static const struct query_check queue_defaults = {
     .fine = "no host reports other QUEEN_DEFAULT_* settings",
 };
 
+/* Such a host has missed a migration. A pooler's idle session may keep the name of one that has
+ * stopped, so only recent use counts. */
+static const struct query_check old_hosts = {
+    .name = "old hosts",
+    .severity = SEVERITY_ERROR,
+    .sql = "select format('a host that is too old for the schema is connected from %s. Stop it, and"
+           " upgrade it.', coalesce(host(client_addr), 'a local socket')) from pg_stat_activity"
+           " where datname = current_database() and queen.session_is_own_v1(application_name)"
+           " and " REVISION_STATED_SQL " < " REVISION_SERVED_SQL
+           " and state_change > now() - interval '10 s' group by client_addr",
+    .fine = "none is too old for the schema",
+};
+
 static const struct query_check replaced_schemas = {
     .name = "restore",
     .severity = SEVERITY_WARNING,
@@ -353,6 +366,7 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     }
     finding(f, SEVERITY_OK, "%s on %s:%s as role %s", PQdb(pg), PQhost(pg), PQport(pg), PQuser(pg));
     schema_check(f, pg);
+    query_check(f, pg, &old_hosts, NULL);
     query_check(f, pg, &privileges, NULL);
     query_check(f, pg, &public_functions, NULL);
     query_check(f, pg, &table_rights, NULL);

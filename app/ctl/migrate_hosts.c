@@ -23,10 +23,10 @@ enum { COLUMN_HOSTS, COLUMN_ONLY_THIS, COLUMN_POOLED };
 static const char hosts_sql[] =
     "with me as (select pg_backend_pid() <> $2::int as pooled),"
     " old as (select application_name, client_addr, state, usename,"
-    "   substring(application_name from '^\\S+ r\\d+ (\\S+)') as name"
+    "   substring(application_name from '^[^ ]+ r[0-9]+ ([^ ]+)') as name"
     "  from pg_stat_activity, me"
     "  where datname = current_database() and queen.session_is_own_v1(application_name)"
-    "  and coalesce(substring(application_name from '^\\S+ r(\\d{1,9}) ')::int, 0) < $1::int"
+    "  and " REVISION_STATED_SQL " < $1::int"
     "  and (pooled and state = 'idle' and state_change < now()) is not true)"
     " select string_agg(distinct coalesce(name, 'a release before 2.0.0') || case"
     "   when (table me) then ' through the pooler' when state is null then ' as role ' || usename"

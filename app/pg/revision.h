@@ -17,6 +17,10 @@ extern const int revision_own, revision_oldest;
     " split_part(pg_get_function_sqlbody(to_regproc('queen.oldest_revision_v1')), ' ', 2)::int"    \
     " end, 0)"
 
+/* The revision that a row of pg_stat_activity states, or 0 for a release before 2.0.0. */
+#define REVISION_STATED_SQL                                                                        \
+    "coalesce(substring(application_name from '^[^ ]+ r([0-9]{1,9}) ')::int, 0)"
+
 /* PostgreSQL cuts a longer application_name. */
 constexpr size_t SESSION_NAME_SIZE = 64;
 

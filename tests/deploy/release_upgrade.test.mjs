@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { it } from 'node:test';
-import { checkout, freePort, run } from '../lib/instance.mjs';
-import { Queen } from '../lib/queen.mjs';
+import { checkout, freePort, run, signal } from '../lib/instance.mjs';
+import { Queen, until } from '../lib/queen.mjs';
 import { buildRelease, importRelease, skipUnlessBuilt } from '../lib/release.mjs';
 import { isRoot, scratchDirectory } from './lib/setup.mjs';
 
@@ -14,6 +14,7 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     const options = { env: { PATH: `${prefix}/bin:${process.env.PATH}` }, cwd: '/' };
     const command = (name) => run('queen', [name], options);
     const install = (tree) => run('make', ['-s', '-o', 'all', '-C', tree, 'install-programs', 'install-nginx', 'install-dashboard', `PREFIX=${prefix}`]);
+    const sql = (text) => run('queenctl', ['pg', 'psql', '-c', text], options);
     const pool = () => fs.readFileSync(`${runDir}/pid/worker.pid`, 'utf8');
     const queen = new Queen({ url: `http://127.0.0.1:${port}` });
     const lease = { batch: 1, leaseSeconds: 3600 };
@@ -37,7 +38,9 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     const oldPool = pool();
     await assert.rejects(command('upgrade'), /Connected: a release before 2.0.0[^]*was not restarted.*stop Queen on all of them \(queen down\)/);
     assert.equal(pool(), oldPool);
-    await other.down();
+    signal(other.processes(), 'SIGSTOP');
+    await sql(`select pg_terminate_backend(pid, 30000) from pg_stat_activity where application_name like 'queen-%'`); // the other host is cut off
+    await until(async () => (await queen.pushItems([{ queue: 'ready', payload: 1 }])).json[0]?.status === 'queued', 'this host connects again');
 
     await queen.push('kept', ['acked', 'leased']);
     await (await queen.take('kept', ['acked'], lease)).complete();
@@ -50,5 +53,10 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     await queen.post('/api/v1/system/maintenance', { enabled: false });
     await leased.complete();
     await queen.take('kept', ['spooled'], {}, { waitMs: 60000 });
+
+    signal(other.processes(), 'SIGCONT');
+    const doctor = () => run('queenctl', ['doctor'], options).catch((error) => error.message);
+    await until(async () => /^error: +old hosts: .*too old for the schema/m.test(await doctor()), 'the doctor names the host that has missed the migration');
+    await other.down();
     await assert.rejects(other.up(), /Queen 2.0.0 or later is required/);
 });
