@@ -85,7 +85,7 @@ declare
 begin
     for attempt in 1 .. 20 loop
         perform pg_stat_clear_snapshot();
-        select string_agg(distinct format('%s from %s', application_name, coalesce(host(client_addr), 'a socket or a hidden address')), ', '),
+        select string_agg(distinct format('%s from %s', split_part(application_name, ' ', 1), coalesce(host(client_addr), 'a socket or a hidden address')), ', '),
                string_agg(pid::text, ', ' order by pid), bool_or(state <> 'idle' or state_change > statement_timestamp())
         into v_hosts, v_pids, v_active from pg_stat_activity where datname = current_database() and application_name like 'queen-%';
         exit when v_hosts is null;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
 import { Instance, run, signal, startInstance } from '../../lib/instance.mjs';
-import { buildNext, reloadWith } from '../../lib/next_build.mjs';
+import { buildNext, reloadWith } from '../../lib/internals/next_build.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { startInstance } from '../../lib/instance.mjs';
-import { buildNext, reloadWith } from '../../lib/next_build.mjs';
+import { buildNext, reloadWith } from '../../lib/internals/next_build.mjs';
 import { Batch, Queen, sleep, until } from '../../lib/queen.mjs';
 
 const LEASE_SECONDS = 3; // a pop that is answered 503 may have left a lease

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { checkout, run } from './instance.mjs';
+import { checkout, run } from '../instance.mjs';
 
 const MIGRATION = '-- commits with the functions\ncreate table queen.added_later as select;\n';
 const FUNCTION = "create or replace function queen.added_later_v1() returns integer language sql as 'select 1';\n";
@@ -35,7 +35,7 @@ export async function buildNext({ compatible }) {
 
 /**
  * Runs `make reload` as in a checkout of that build, and resolves to its output.
- * @param {import('./instance.mjs').Instance} instance
+ * @param {import('../instance.mjs').Instance} instance
  * @param {NextBuild} build
  */
 export function reloadWith(instance, build) {
