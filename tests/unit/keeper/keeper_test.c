@@ -96,7 +96,7 @@ static void hints(void **)
 static bool keeper_asked_lately(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity where application_name"
-                            " like 'queen-keeper %' and query ~ 'recent_changes'"
+                            " ~ '^queen-keeper ' and query ~ 'recent_changes'"
                             " and state_change > clock_timestamp() - interval '500 ms'");
 }
 
@@ -187,7 +187,7 @@ static void purge(void **)
 static bool keeper_reconnected(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity"
-                            " where application_name like 'queen-keeper %'");
+                            " where application_name ~ '^queen-keeper '");
 }
 
 static void database_restarts(void **)

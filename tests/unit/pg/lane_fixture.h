@@ -109,7 +109,7 @@ static inline bool lane_is_up(void)
 static inline bool sleeper_runs(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity where application_name"
-                            " like 'queen-test %' and wait_event = 'PgSleep'");
+                            " ~ '^queen-test ' and wait_event = 'PgSleep'");
 }
 
 static inline struct pg_lane *lane_make(int connections, uint64_t timeout_ms)

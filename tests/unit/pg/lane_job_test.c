@@ -276,7 +276,7 @@ static void notifications(void **)
         run_jobs(1);
         run_until(heard_once);
         postgres_ask(&pg, "select pg_terminate_backend(pid, 10000) from pg_stat_activity"
-                          " where application_name like 'queen-test %'");
+                          " where application_name ~ '^queen-test '");
         run_until(lane_lost_one);
     }
     pg_lane_free(lane);

@@ -17,7 +17,7 @@ static bool lane_is_down(void)
 static int lane_backend(void)
 {
     return atoi(postgres_ask(&pg, "select pid from pg_stat_activity"
-                                  " where application_name like 'queen-test %'"));
+                                  " where application_name ~ '^queen-test '"));
 }
 
 /* Until then, lane_backend() may find a backend of the test before. */
@@ -87,7 +87,7 @@ static void time_out(uint64_t timeout_ms)
     lane_fill(2);
     postgres_ask(&pg, "drop table if exists before");
     postgres_ask(&pg, "create table before as select pid from pg_stat_activity"
-                      " where application_name like 'queen-test %'");
+                      " where application_name ~ '^queen-test '");
     submit(&p);
     run_jobs(1);
     assert_int_equal(p.status, PG_UNKNOWN);
@@ -157,7 +157,7 @@ static bool needs_standby(void)
 static bool waits_for_standby(void)
 {
     return postgres_is(&pg, "select count(*) > 0 from pg_stat_activity where wait_event ="
-                            " 'SyncRep' and application_name like 'queen-test %'");
+                            " 'SyncRep' and application_name ~ '^queen-test '");
 }
 
 /* A cancelled wait for the standbys looks like success, yet a failover may lose the commit. */
