@@ -988,7 +988,6 @@ create table queen.schedules (
     created_at timestamptz not null default clock_timestamp(),
     updated_at timestamptz not null default clock_timestamp(),
     paused boolean not null default false,         -- no keeper finds it, because its retry_at is infinity
-    cron_syntax smallint not null default 1,       -- the version of the grammar that cron needs; older keepers pass over it
     skips_overlap boolean not null default false,
     last_job_id uuid,                              -- of the last tick that was pushed
     skipped bigint not null default 0,
@@ -1041,7 +1040,6 @@ create type queen.defined_schedule as (
     partition text,
     payload bytea,
     first_at timestamptz,
-    cron_syntax int,
     skips_overlap boolean,
     matched_at timestamptz  -- updated_at of the stored schedule, if the caller found that it is the same
 );
@@ -1251,7 +1249,7 @@ create table queen.metrics_last (
     instance text not null,
     counters jsonb not null,
     taken_at timestamptz not null,
-    queue_defaults jsonb,  -- its QUEEN_DEFAULT_* settings; NULL = it has stopped, or is older than 0.6.0
+    queue_defaults jsonb,  -- its QUEEN_DEFAULT_* settings; NULL = it has stopped, or a release before 0.6.0 wrote the row
     primary key (host, instance)
 );
 
@@ -1500,7 +1498,7 @@ create type queen.ack_signal as (
 );
 
 -- This type and the next five are the parts of a transaction (log_transaction_call_v3). An unused part has empty arrays.
--- Hosts build them with row(...), so never alter one after its release. migrations/README.md says how to add a value.
+-- The worker builds them with row(...), so it must list their fields in this order.
 --
 -- The operations on keys, as of kv_apply_v1.
 create type queen.kv_part as (
@@ -1545,17 +1543,16 @@ create type queen.pushes_part as (
 
 -- A transaction's acks and leases.
 create type queen.acks_part as (
-    leases text[],               -- the lease ids that the request names
-    partition_ids uuid[],        -- this and the next seven: the fields of cursor_acks, aligned
+    leases text[],              -- the lease ids that the request names
+    partition_ids uuid[],       -- this and the next seven: the fields of cursor_acks, aligned
     groups text[],
     workers text[],
     batch_ends bigint[],
     batch_counts int[],
     hashes bytea[],
     statuses text[],
-    errors jsonb,                -- a JSON array; NULL = none has any
-    lease_partition_ids uuid[],  -- all partitions that the leases may hold; NULL = unknown
-    restores boolean             -- the caller can restore purged hashes
+    errors jsonb,               -- a JSON array; NULL = none has any
+    lease_partition_ids uuid[]  -- all partitions that the leases may hold; NULL = unknown
 );
 
 -- The messages that a transaction files as dead letters: the fields of letter_snapshot, aligned.

@@ -63,8 +63,8 @@ static size_t event_write(const struct board_event *event, uint64_t *words)
     words[WORD_GROUP] = event->key.group;
     words[WORD_EVENT_FOLLOWS] = HINT_EVENT_FOLLOWS;
     memcpy(words + WORD_PARTITION, &event->partition, sizeof event->partition);
-    words[WORD_LAST] = (uint64_t)event->last + 2;
-    words[WORD_TAKER_COUNT] = event->taker_count + 1;
+    words[WORD_LAST] = (uint64_t)event->last;
+    words[WORD_TAKER_COUNT] = event->taker_count;
     memcpy(words + WORD_TAKERS, event->takers, event->taker_count * sizeof *words);
     return WORD_TAKERS + event->taker_count;
 }
@@ -75,12 +75,12 @@ static size_t event_read(const uint64_t *words, size_t count, struct board_event
     if (count < WORD_TAKERS || words[WORD_GROUP_FOLLOWS] != HINT_GROUP_FOLLOWS ||
         words[WORD_EVENT_FOLLOWS] != HINT_EVENT_FOLLOWS || words[WORD_GROUP] == WAKE_TURN)
         return 0;
-    uint64_t takers = words[WORD_TAKER_COUNT] - 1;
+    uint64_t takers = words[WORD_TAKER_COUNT];
     if (takers > BOARD_TAKERS_MAX || takers > count - WORD_TAKERS)
         return 0;
     event->key = (struct board_key){words[WORD_QUEUE], words[WORD_GROUP]};
     memcpy(&event->partition, words + WORD_PARTITION, sizeof event->partition);
-    event->last = (int64_t)(words[WORD_LAST] - 2);
+    event->last = (int64_t)words[WORD_LAST];
     event->taker_count = takers;
     memcpy(event->takers, words + WORD_TAKERS, takers * sizeof *words);
     return WORD_TAKERS + takers;

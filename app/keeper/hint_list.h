@@ -8,12 +8,9 @@
  *       The queue may have new messages. Any other change concerns only this group, or none if it
  *       is 0. So the polls of other groups stay parked if a pause or a limit blocks them.
  *
- *   queue, HINT_GROUP_FOLLOWS, group, HINT_EVENT_FOLLOWS, partition (two words), last + 2,
- *   taker_count + 1, takers...
+ *   queue, HINT_GROUP_FOLLOWS, group, HINT_EVENT_FOLLOWS, partition (two words), last,
+ *   taker_count, takers...
  *       A struct board_event: a push, or the end of a lease.
- *
- * A host of an older release reads each word that it does not know as a queue, which it does not
- * have. The additions keep `last` and `taker_count` from being 0, which would wake all its polls.
  */
 #ifndef KEEPER_HINT_LIST_H
 #define KEEPER_HINT_LIST_H

@@ -39,7 +39,7 @@ struct outbox {
 PG_STATEMENT(
     read_statement, "outbox_read",
     "select id, message_id, queue, partition, transaction_id, payload, dedups, spread, delayed"
-    " from queen.outbox_read_v1(true, $1, $2)",
+    " from queen.outbox_read_v1($1, $2)",
     PG_INT4, PG_INT4);
 enum {
     ROW_ID,
@@ -60,8 +60,8 @@ PG_STATEMENT(move_statement, "outbox_store",
 
 PG_STATEMENT(delay_statement, "outbox_delay",
              "select " STORE_COLUMNS
-             ", wait_ms, postponed, dropped from queen.outbox_delay_v2(" STORE_TELL_ARGS
-             ", p_timer_counts => $18, p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
+             ", wait_ms, postponed, dropped from queen.outbox_delay_v2(" STORE_PROBE_ARGS
+             ", p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
              STORE_TYPES, STORE_FRAMES_TYPES, PG_INT8_ARRAY);
 enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT, DELAY_POSTPONED, DELAY_DROPPED };
 

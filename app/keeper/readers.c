@@ -57,8 +57,7 @@ enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE };
 
 PG_STATEMENT(claim_statement, "reader_claim",
              "select " READER_CLAIM_COLUMNS
-             " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7, p_knows_dedup_by => true,"
-             " p_knows_logic => true)",
+             " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7)",
              PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_INT8);
 
 PG_STATEMENT(commit_statement, "reader_commit",

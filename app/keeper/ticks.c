@@ -111,12 +111,6 @@ void ticks_refuse_last(struct ticks *ticks, const char *error)
     ticks_fail_last(ticks, error);
 }
 
-void ticks_bind_abilities(const struct cipher *cipher, struct pg_params *params)
-{
-    pg_param_bool(params, cipher != NULL);
-    pg_param_int4(params, CRON_SYNTAX);
-}
-
 static void ticks_bind_rows(const struct tick *list, size_t count, struct pg_params *params)
 {
     PG_ARRAY(params, PG_TEXT, count, list[i].queue);

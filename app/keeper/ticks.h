@@ -38,9 +38,6 @@ void ticks_read(struct ticks *ticks, const PGresult *r, struct cipher *cipher);
 /* Moves the last ready tick, which PostgreSQL refused, to the failed ones. The error is copied. */
 void ticks_refuse_last(struct ticks *ticks, const char *error);
 
-/* The last two parameters of schedules_next_v1 and schedules_due_v1: what this keeper can fire. */
-void ticks_bind_abilities(const struct cipher *cipher, struct pg_params *params);
-
 /* The parameters of schedules_fire_v1, and those of schedules_defer_v1. */
 void ticks_bind_ready(const struct ticks *ticks, struct store store, struct pg_params *params);
 void ticks_bind_failed(const struct ticks *ticks, struct pg_params *params);

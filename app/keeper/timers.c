@@ -49,9 +49,9 @@ struct timers {
 
 PG_STATEMENT(fire_statement, "timers_fire",
              "select queue, partition, fired, partition_id, last_offset, next_us, prompt_us,"
-             " first_at, wait_us from queen.schedules_next_v1(null, $2, $3, $4),"
-             " queen.log_timers_fire_v2($1, p_ahead_ms => $2, p_pace_ms => $5)",
-             PG_INT4, PG_INT4, PG_BOOL, PG_INT4, PG_INT4);
+             " first_at, wait_us from queen.schedules_next_v1($2, $3),"
+             " queen.log_timers_fire_v2($1, p_ahead_ms => $2, p_pace_ms => $4)",
+             PG_INT4, PG_INT4, PG_BOOL, PG_INT4);
 enum {
     FIRE_QUEUE,
     FIRE_PARTITION,
@@ -65,12 +65,12 @@ enum {
 /* Like fire_statement, it ends with the two columns of schedules_next_v1. */
 PG_STATEMENT(defer_statement, "timers_defer",
              "select first_at, wait_us"
-             " from queen.schedules_next_v1(null, 0, $2, $3), queen.log_timers_defer_v1($1)",
-             PG_TEXT, PG_BOOL, PG_INT4);
+             " from queen.schedules_next_v1(0, $2), queen.log_timers_defer_v1($1)",
+             PG_TEXT, PG_BOOL);
 
 PG_STATEMENT(due_statement, "schedules_due",
-             "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3, $4)", PG_INT4,
-             PG_TIMESTAMPTZ, PG_BOOL, PG_INT4);
+             "select " TICKS_DUE_COLUMNS " from queen.schedules_due_v1($1, $2, $3)", PG_INT4,
+             PG_TIMESTAMPTZ, PG_BOOL);
 
 /* Its columns are the first of fire_statement. */
 PG_STATEMENT(push_statement, "schedules_fire",
@@ -128,7 +128,7 @@ static void fire_build(struct pg_job *job, struct pg_params *params)
     const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_int4(params, t->limit);
     pg_param_int4(params, (int32_t)t->keeper->settings.fallback_poll_ms);
-    ticks_bind_abilities(t->keeper->cipher, params);
+    pg_param_bool(params, t->keeper->cipher != NULL);
     pg_param_int4(params, PACE_TIMERS_MS);
 }
 
@@ -219,7 +219,7 @@ static void due_build(struct pg_job *job, struct pg_params *params)
     const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_int4(params, t->ticks_alone > 0 ? 1 : TICKS_MAX);
     pg_param_int8(params, t->first_tick_us - CLOCK_PG_EPOCH_US);
-    ticks_bind_abilities(t->keeper->cipher, params);
+    pg_param_bool(params, t->keeper->cipher != NULL);
 }
 
 static uint64_t due_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -272,7 +272,7 @@ static void defer_build(struct pg_job *job, struct pg_params *params)
 {
     const struct timers *t = TABLE_OWNER(job, struct timers, fire.job);
     pg_param_text(params, slice_of(t->why));
-    ticks_bind_abilities(t->keeper->cipher, params);
+    pg_param_bool(params, t->keeper->cipher != NULL);
 }
 
 static uint64_t defer_done(struct pg_job *job, const struct pg_outcome *outcome)

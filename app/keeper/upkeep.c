@@ -132,12 +132,11 @@ static void upkeep_add_sqs(struct upkeep *u, const struct settings *s)
 /* An age limit decides whether a job runs, so it does not rest with the purge. */
 static void upkeep_add_jobs(struct upkeep *u, const struct settings *s)
 {
-    upkeep_add(u, (struct upkeep_task){
-                      .what = "rows of old jobs and removed groups deleted",
-                      .statement = {.name = "jobs_purge",
-                                    .sql = PURGE_SQL("queen.jobs_purge_v1($1, p_copies => false)")},
-                      .arguments = {10000},
-                      .interval_ms = (uint64_t)s->retention_interval_ms});
+    upkeep_add(u, (struct upkeep_task){.what = "rows of old jobs and removed groups deleted",
+                                       .statement = {.name = "jobs_purge",
+                                                     .sql = PURGE_SQL("queen.jobs_purge_v1($1)")},
+                                       .arguments = {10000},
+                                       .interval_ms = (uint64_t)s->retention_interval_ms});
     upkeep_add(u,
                (struct upkeep_task){.what = "expired replays deleted",
                                     .statement = {.name = "job_copies_expire",

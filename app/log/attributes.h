@@ -5,9 +5,7 @@
  *
  * Segments, spool records, timers and dead letters treat the payload as bytes, so all of them carry
  * the trailer without knowing it. A message without attributes has none, and no JSON text ends like
- * one. A worker of the previous release copies the trailer into its answer, where it is one more
- * member of the message; a new frame flag would make that worker discard the message as damaged.
- * outbox_trailer_v1 writes the same trailer in SQL. */
+ * one. outbox_trailer_v1 writes the same trailer in SQL. */
 #ifndef LOG_ATTRIBUTES_H
 #define LOG_ATTRIBUTES_H
 

@@ -73,13 +73,18 @@ void store_bind_known(struct store store, const struct store_segment *segments, 
 #define STORE_TYPES                                                                                \
     STORE_KNOWN_TYPES, PG_BOOL, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT8_ARRAY,        \
         PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4
-#define STORE_DEDUP_ARGS                                                                           \
+#define STORE_VOUCH_ARGS                                                                           \
     "p_verified_ids => $4, p_verified_from => $5, p_verified => $6, p_verified_at => $7,"          \
-    " p_unverified_at => $8, p_request_id => $9, p_retry => $10, p_suspect_segments => $11,"       \
+    " p_unverified_at => $8, p_request_id => $9, p_suspect_segments => $11,"                       \
     " p_suspect_items => $12, p_suspect_counts => $13, p_suspect_offsets => $14"
+#define STORE_DEDUP_ARGS STORE_VOUCH_ARGS ", p_retry => $10"
 #define STORE_ARGS STORE_FRAMES_ARGS ", " STORE_DEDUP_ARGS ", p_queues => $15, p_partitions => $16"
 /* For a function that returns STORE_COLUMNS. */
 #define STORE_TELL_ARGS STORE_ARGS ", p_tell => $17"
+/* For one that only probes the log, where a retry makes no difference. */
+#define STORE_PROBE_ARGS                                                                           \
+    STORE_FRAMES_ARGS ", " STORE_VOUCH_ARGS ", p_queues => $15,"                                   \
+                      " p_partitions => $16, p_tell => $17"
 /* For a function that takes one message in place of the arrays. */
 #define STORE_SINGLE_ARGS                                                                          \
     "p_hash => $2[1], p_blob => $3[1], " STORE_DEDUP_ARGS                                          \

@@ -11,8 +11,7 @@
  * as in data.'unit price'.net. The fields of a list have no quoting (field.h).
  *
  * Parsing what where_write() wrote gives the same conditions, and writing those gives the same
- * text. The text is valid UTF-8 without NUL. condition_needs_logic_v1 reads it too, to find what a
- * keeper of 1.1.0 cannot parse. */
+ * text. The text is valid UTF-8 without NUL. */
 #ifndef WHERE_WHERE_H
 #define WHERE_WHERE_H
 

@@ -15,19 +15,21 @@ const read = (...names) => fs.readFileSync(path.join(checkout, 'sql', ...names),
 const layers = /^## Layers[^]*?^## /m.exec(read('README.md'))[0].match(/(?<=^\|[\w ]*\| \[?`)\w+/gm);
 const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursive: true }).filter((file) => file.endsWith('.sql')).map((file) => {
     const [head, body] = read('functions', file).replace(/--.*/g, '').split('$$');
+    const inputs = head.match(/(?<!\bout )\bp_\w+/g) ?? [];
     return {
         name: path.basename(file, '.sql'),
         folder: path.dirname(file),
-        parameters: head.match(/(?<!\bout )\bp_\w+/g) ?? [],
+        parameters: inputs,
         settings: head.match(/(?<=set )(enable_(?!\w*sort)\w+|plan_cache_mode) = \w+/g) ?? [],
         sorts: head.includes('language plpgsql') && !head.includes('enable_sort = off'),
         compiles: !head.includes('jit = off'),
         calls: new Set(namedInSql(body)),
+        // A name before => belongs to the function that is called.
+        unread: inputs.filter((name) => !new RegExp(`\\b${name}\\b(?! =>)`).test(body)),
     };
 });
 for (const f of functions) f.callers = functions.filter((caller) => caller !== f && caller.calls.has(f.name));
 const ofPrograms = new Set(namedInC(readAll('app', /\.[ch]$/)));
-ofPrograms.add('dlq_replay_step_v2'); // takes more than ten values
 const isEntry = (f) => ofPrograms.has(f.name) || f.callers.length === 0;
 const names = (wanted) => functions.filter(wanted).map((f) => f.name).sort();
 
@@ -43,6 +45,10 @@ test('no function calls one of a higher layer', () => {
 
 test('only an entry point takes more than ten values', () => {
     assert.deepEqual(names((f) => !isEntry(f) && f.parameters.length > 10), []);
+});
+
+test('a function reads each of its parameters', () => {
+    assert.deepEqual(functions.flatMap((f) => f.unread.map((name) => `${f.name}: ${name}`)), []);
 });
 
 test('planner settings come in the known combinations', () => {

@@ -86,8 +86,8 @@ select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_
 select pg_temp.configure('jobs', '{"profile": "jobs"}') \g /dev/null
 select pg_temp.push('jobs', queen.job_partition_name_v1(), array['j' || k]) from generate_series(1, 200) k \g /dev/null
 select pg_temp.pop('jobs', 'w', 1000, 1000, p_auto => true), pg_temp.age('jobs', queen.job_partition_name_v1(), '1 hour') \g /dev/null
-select is((select row(ready, next_ms)::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null, true)), '({},)', 'a job queue is idle');
-select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null, true)$$, 10, 'a look at 200 finished jobs');
+select is((select row(ready, next_ms)::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null)), '({},)', 'a job queue is idle');
+select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{jobs}', '{g}', 1000, null)$$, 10, 'a look at 200 finished jobs');
 update queen.log_partitions set last_write_at = now() + interval '1 day' where name = 'p';
 select pg_temp.cheap($$select count(*)::text from queen.log_recent_writes_v2(now() + interval '12 hours')$$, 5, 'recent writes, one among 2000');
 

@@ -20,17 +20,17 @@ language sql as $$
     select p_queue, t.id, 'Default', now(), p_at, '', t.id, uuid_send(t.id), 'x,', now(), now()
     from (select gen_random_uuid() from generate_series(1, p_count)) as t (id) $$;
 create function pg_temp.fire(p_limit int default 100) returns bigint language sql as $$
-    select f.fired from queen.log_timers_fire_v2(p_limit, null, 1000) as f where f.queue is null $$;
+    select f.fired from queen.log_timers_fire_v2(p_limit, 1000) as f where f.queue is null $$;
 create function pg_temp.claim(p_id uuid default gen_random_uuid()) returns text language sql as $$
     select from queen.job_keys_claim_v1('{q}', '{key}', array[pg_temp.hash(p_id::text)], '{t}', array[p_id], '{0}',
                                         p_patient => false);
     select p_id::text $$;
 create function pg_temp.tick() returns void language sql as $$
-    select from queen.schedules_next_v1(null, 1000, false) as n, queen.schedules_due_v1(1, n.first_at, false) as d,
+    select from queen.schedules_next_v1(1000, false) as n, queen.schedules_due_v1(1, n.first_at, false) as d,
         queen.schedules_fire_v1('{1}', array[pg_temp.hash('t')], '{x}', array[d.queue], array[d.key], array[d.version],
                                 array[d.next_at], array[d.next_at + interval '1 s'], '{}') $$;
 create function pg_temp.drain() returns void language sql as $$
-    select from (select array_agg(id) from queen.outbox_read_v1(true)) as o (ids),
+    select from (select array_agg(id) from queen.outbox_read_v1()) as o (ids),
         queen.outbox_store_v1('{q}', array[queen.job_partition_name_v1()], '{1}', array[pg_temp.hash('o')], '{-1}',
                               '{x}', null, false, null, null, null, null, null, null, null, null, 0, o.ids, '{}') $$;
 create function pg_temp.work(p_status text default 'completed', p_most int default 1) returns void

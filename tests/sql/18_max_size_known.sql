@@ -30,7 +30,7 @@ select replace(pg_get_functiondef('queen.queue_limits_lock_v1'::regproc), $$DEFA
 select matches(pg_get_function_arguments('queen.queue_limits_lock_v1'::regproc), '300s', 'the test has lengthened the wait');
 
 select pg_temp.limited(q, 30) from unnest('{q,r,wait,lost,groups,dropped,rest}'::text[]) as q \g /dev/null
-select is(pg_temp.on('c', pg_temp.allocate(array[pg_temp.pid('q')], '{1}', p_limited => false)), 'none', 'an older host is turned back');
+select is(pg_temp.on('c', pg_temp.allocate(array[pg_temp.pid('q')], '{1}', p_limited => false)), 'none', 'a host that knows of no limit is turned back');
 select is(pg_temp.add('q', 8), '8', 'a push that fits is stored');
 select is((select count(*) from queen.queue_sizes), 1::bigint, 'and so is the count of a small queue');
 select pg_temp.keep_count('q'), pg_temp.push('q', 'new', '{a,b,c,d,e}') \g /dev/null
@@ -44,7 +44,7 @@ select pg_temp.do('a', 'begin');
 select is(pg_temp.on('a', pg_temp.allocate(array[pg_temp.pid('wait', 'other')], '{28}')), '28', 'a push takes the last room');
 select matches(pg_temp.raises($$select pg_temp.add('wait', 1)$$), '55P03', 'another partition waits briefly for the lock');
 select pg_temp.send('b', $$select queen.queue_room_take_v1('{wait}', '{1}', '{0}', '{}', '{}')::text$$);
-select ok(pg_temp.blocked('b'), 'so do whole requests and older hosts');
+select ok(pg_temp.blocked('b'), 'so do whole requests');
 select pg_temp.do('a', 'commit');
 select is(pg_temp.fetch('b'), 'false', 'which then count that push');
 

@@ -67,11 +67,11 @@ select is_empty($$select from queen.schedule_put_v1('q', 'k', '* * * * *', 'UTC'
 
 call pg_temp.due();
 select queen.switches_set_v1(null, null, false) \g /dev/null
-select is((queen.schedules_next_v1(null, 1000, false)).wait_us, null, 'nothing is due while firing is switched off');
+select is((queen.schedules_next_v1(1000, false)).wait_us, null, 'nothing is due while firing is switched off');
 select is(queen.schedules_summary_v1('q')::jsonb,
           '{"count":1,"capped":false,"paused":0,"nextAt":"2020-01-01T00:00:00.000000Z","overdue":1,"lastError":null,"fireEnabled":false}', 'and the summary says so');
 select queen.switches_set_v1(null, null, true) \g /dev/null
-select is((queen.schedules_next_v1(null, 1000, false)).wait_us, 0::bigint, 'it is due once firing is on');
+select is((queen.schedules_next_v1(1000, false)).wait_us, 0::bigint, 'it is due once firing is on');
 select queen.queues_encrypted_v1(0), queen.log_queue_create_v1('{q}') \g /dev/null
 update queen.queues set encryption_enabled = true;
 select is(fire(), '0', 'a plain tick is not stored once its queue is encrypted');
@@ -109,7 +109,7 @@ exception when sqlstate 'QT000' then
 end $$;
 create temp view costs as
 select statement, pg_temp.cost(statement)
-from unnest(array['select read(), fire()', 'select queen.schedules_next_v1(null, 1000, true)', $$select queen.schedules_summary_v1('q')$$,
+from unnest(array['select read(), fire()', 'select queen.schedules_next_v1(1000, true)', $$select queen.schedules_summary_v1('q')$$,
                   $$select queen.schedules_defer_v1('{q}', '{1}', array[xmin::text::bigint], '{e}', '{f}', '{f}')
                     from queen.schedules where ctid = '(0,1)'$$, $$select put('999')$$,
                   $$select queen.schedule_get_v1('q', 'none')$$, $$select queen.schedule_delete_v1('q', 'none')$$,

@@ -53,7 +53,7 @@ begin
             null, null, null, null, null, null, null, null, p_keys, array_fill(gen_random_uuid(), array[cardinality(p_keys)])),
         v_blobs,
         row(string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
-            v_ack_hashes, v_statuses, null, null, false),
+            v_ack_hashes, v_statuses, null, null),
         row(v_d_acks, v_d_offs, array_fill(gen_random_uuid(), array[cardinality(v_d_acks)]),
             array_fill('x'::bytea, array[cardinality(v_d_acks)]), array_fill(repeat('1', p_dead_bytes)::bytea, array[cardinality(v_d_acks)]),
             array_fill('why'::text, array[cardinality(v_d_acks)])),

@@ -41,8 +41,7 @@ select format($$ {
                "verified": [-1], "expected_offsets": [1]},
     "push_blobs": ["a"],
     "acks": {"leases": ["w"], "partition_ids": ["%2$s"], "groups": ["g"], "workers": ["w"],
-             "batch_ends": [null], "batch_counts": [null], "hashes": [%3$s], "statuses": ["c"],
-             "restores": true},
+             "batch_ends": [null], "batch_counts": [null], "hashes": [%3$s], "statuses": ["c"]},
     "limits": {"queues": ["out"], "counts": [1], "requests": [0], "acked_by": [0]}
 } $$, queen.uuid_v7_v1(), pg_temp.pid('in'), to_jsonb(pg_temp.hash('a'))) as step \gset
 

@@ -29,7 +29,7 @@ create function pg_temp.replay(p_offset int) returns setof text language sql as 
         ('one letter', 'a' || p_offset, 200, $q$select queen.dlq_move_v2(%1$L, 'q', 'p', pg_temp.hash(%1$L), '\x01', null, false,
                                                      null, null, null, null, null, null, null, null, null, %1$L)$q$),
         ('its sibling', 'b' || p_offset, 200, 'select queen.dlq_read_v2(%L, null, null)'),
-        ('a step', 'a' || p_offset + 1, 200, $q$select queen.dlq_replay_step_v2('{%1$s}', '{%1$s}', array[pg_temp.pid('q')], '{1}',
+        ('a step', 'a' || p_offset + 1, 200, $q$select queen.dlq_step_v1('{%1$s}', 0, '{%1$s}', null, array[pg_temp.pid('q')], '{1}',
                                                                               array[pg_temp.hash(%1$L)], array['\x01'::bytea])$q$),
         ('a plan, which counts all matches', '', 2000 + 2 * (select count(*) from queen.log_dlq),
          $q$select queen.dlq_replay_plan_v2('q', '', '', null, null, '', 100)$q$)) as t (what, letter, most, statement) $$;

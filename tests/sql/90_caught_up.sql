@@ -76,14 +76,14 @@ select is((select w.ms from queen.log_jobs j, queen.job_wait_ms_v1(j.group_id, j
 select pg_temp.search('j', 'short') \g /dev/null
 select is((pg_temp.push_lease('j', :jobs, '{e,f}', 'short', 10)).served, null, 'a poll for several jobs claims them itself');
 select pg_temp.pop('j', 'w', 100, 100, 'short') \g /dev/null
-select is((pg_temp.push_lease('j', :jobs, '{g}', 'short', null)).served, null, 'an older host gets no job from a push');
+select is((pg_temp.push_lease('j', :jobs, '{g}', 'short', null)).served, null, 'a poll that asks for no job gets none from a push');
 select pg_temp.pop('j', 'w', p_group => 'streams.s', p_auto => true) \g /dev/null
 select is((pg_temp.push_lease('j', :jobs, '{h}', 'streams.s')).served, null, 'nor does a group that reads in order');
-select is(pg_temp.rows($$select cardinality(ready) from queen.log_pop_ready_v1('{j,j}', '{short,streams.s}', 10, null, true)$$),
+select is(pg_temp.rows($$select cardinality(ready) from queen.log_pop_ready_v1('{j,j}', '{short,streams.s}', 10, null)$$),
           '(1) ()', 'the ready board does not serve that group');
 
 -- A job queue is looked at every second only while a job is open, or after many pushes.
-create function pg_temp.next_ms() returns int language sql as $$ select next_ms from queen.log_pop_ready_v1('{idle}', '{g}', 10, null, true) $$;
+create function pg_temp.next_ms() returns int language sql as $$ select next_ms from queen.log_pop_ready_v1('{idle}', '{g}', 10, null) $$;
 select pg_temp.configure('idle', '{"profile": "jobs"}'), pg_temp.push('idle', :jobs, '{a}'), pg_temp.pop('idle', 'w', p_lease => 600) \g /dev/null
 select is(pg_temp.next_ms(), 1000, 'a running job may be nacked on any host');
 delete from queen.log_jobs where partition_id = pg_temp.pid('idle', :jobs);

@@ -72,7 +72,7 @@ from plain p,
 -- Delayed pushes
 create function pg_temp.delay(p_id uuid default gen_random_uuid()) returns boolean language sql as $$
     select count(*) = 1
-    from queen.log_push_delayed_v1('{later}', '{p}', '{0}', '{""}', '{-1}', '{""}', p_id, false, null, null, null, null,
+    from queen.log_push_delayed_v1('{later}', '{p}', '{0}', '{""}', '{-1}', '{""}', p_id, null, null, null, null,
         null, null, null, null, 0, '{push}', '{later}', array[p_id::text], '{p}', '{1}', array[p_id::text::bytea],
         array[p_id], array[pg_temp.hash(p_id::text)], '{x}', true) $$;
 select pg_temp.push('later', 'p', '{first}'), count(pg_temp.delay()) from generate_series(1, 49) \g /dev/null
@@ -87,7 +87,7 @@ select count(queen.push('later', 'p', '1'::json)) from generate_series(1, 50) \g
 select cmp_ok(read, '<=', 8 * 50, 'a drain reads a few rows for each message')
 from pg_temp.cost($$
     select s.status = 1 and cardinality(o.ids) = 50
-    from (select array_agg(id), string_agg(pg_temp.hash(id::text), '') from queen.outbox_read_v1(true)) o (ids, hashes),
+    from (select array_agg(id), string_agg(pg_temp.hash(id::text), '') from queen.outbox_read_v1()) o (ids, hashes),
          queen.outbox_store_v1('{later}', '{p}', '{50}', array[o.hashes], '{-1}', '{x}', null, false, null, null, null,
                                null, null, null, null, null, 0, o.ids, '{}') as s$$);
 

@@ -32,9 +32,7 @@ insert into calls values
     ('a failure without a queue', $$select txn = 'member' from queen.job_flow_page_v1('qz1', 'failed', '', 50) offset 1$$, 'true'),
     ('a page of held jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{held}', null, null, null, 50)
                               where status ~ 'waitsFor'$$, '50'),
-    ('a page of scheduled jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{scheduled}', null, null, null, 50,
-                                                                               p_held_apart => true)$$, '3'),
-    ('that page for 0.7.0', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{scheduled}', null, null, null, 50, '')$$, '50'),
+    ('a page of scheduled jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{scheduled}', null, null, null, 50)$$, '3'),
     ('the counts', $$select scheduled from queen.job_counts_v1(pg_temp.queue('q'), null)$$, '3'),
     ('the delayed messages of SQS', $$select queen.sqs_queue_describe_v1('q', '["All"]')::json ->> 'ApproximateNumberOfMessagesDelayed'$$, '10003'),
     ('the depth', $$select queen.queue_depth_v1('q', '', 1, 0)::json ->> 'held'$$, '10000'),

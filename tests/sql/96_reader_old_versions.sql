@@ -29,7 +29,7 @@ insert into calls values
     ('the look for work', 'select count(*) from queen.readers_due_v1()'),
     ('the size of the source', $$select queen.queue_listed_size_v2(id) from queen.queues where name = 'source'$$),
     ('the page', $$select queen.queue_route_json_v1(queues) from queen.queues where name = 'reader'$$),
-    ('a scrape', 'select count(*) from queen.metrics_readers_v1(1000)');
+    ('a scrape', 'select count(*) from queen.metrics_readers_v1()');
 
 create temp view touched as
 select sum(pg_stat_get_xact_blocks_fetched(oid)) as blocks

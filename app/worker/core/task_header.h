@@ -1,5 +1,4 @@
-/* The header Queen-Task, which marks the requests of a task. access/task_guard.h has its rules.
- * It is a header because hosts of 0.9.0 would warn of an unknown field. */
+/* The header Queen-Task, which marks the requests of a task. access/task_guard.h has its rules. */
 #ifndef WORKER_TASK_HEADER_H
 #define WORKER_TASK_HEADER_H
 

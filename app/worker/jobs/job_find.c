@@ -2,7 +2,7 @@
 #include "worker/jobs/job_find.h"
 
 PG_STATEMENT(get_statement, "job_get",
-             "select " FOUND_SQL " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, true, $9)",
+             "select " FOUND_SQL " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
              PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID, PG_BOOL);
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);

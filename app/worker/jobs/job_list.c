@@ -19,7 +19,7 @@ PG_STATEMENT(counts_statement, "job_counts",
 
 PG_STATEMENT(page_statement, "job_page",
              "select " JOB_ROW_SQL
-             ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, true)",
+             ", state from queen.job_page_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
              PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_UUID, PG_INT8, PG_INT4, PG_TEXT, PG_TEXT);
 enum { PAGE_STATE = JOB_COLUMNS };
 

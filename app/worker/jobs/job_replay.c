@@ -16,7 +16,7 @@ enum { LETTERS_PARTITION = LETTER_COLUMNS, LETTERS_OFFSET, LETTERS_BEFORE, LETTE
 
 PG_STATEMENT(store_statement, "job_replay",
              "select queen.dlq_retry_step_v1(" STORE_FRAMES_ARGS ","
-             " p_ids => $4, p_txns => null, p_message_ids => null)",
+             " p_ids => $4, p_txns => null)",
              STORE_FRAMES_TYPES, PG_UUID_ARRAY);
 
 struct job_replay {

@@ -12,12 +12,11 @@
 
 enum { FIRST_PAUSE_MS = 20, PAUSE_SHARE = 4 };
 
-PG_STATEMENT(
-    wait_statement, "job_wait",
-    "select source, id, number, p_from, p_since, followed, ended, partition"
-    " from queen.job_wait_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, true)",
-    PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID, PG_INT8,
-    PG_INT8, PG_INT8, PG_TEXT);
+PG_STATEMENT(wait_statement, "job_wait",
+             "select source, id, number, p_from, p_since, followed, ended, partition"
+             " from queen.job_wait_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)",
+             PG_TEXT, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_TEXT, PG_UUID,
+             PG_INT8, PG_INT8, PG_INT8, PG_TEXT);
 enum { WAIT_FROM = JOB_NUMBER + 1, WAIT_SINCE, WAIT_FOLLOWED, WAIT_ENDED, WAIT_PARTITION };
 
 PG_STATEMENT(pending_statement, "outbox_job",

@@ -16,7 +16,7 @@ static constexpr int US_PER_S = 1000000;
 
 PG_STATEMENT(delay_statement, "push_delayed",
              "select " STORE_COLUMNS ", timer_status, txn, postpones"
-             " from queen.log_push_delayed_v1(" STORE_TELL_ARGS ","
+             " from queen.log_push_delayed_v1(" STORE_PROBE_ARGS ","
              " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
              " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
              " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26,"

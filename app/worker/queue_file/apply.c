@@ -47,13 +47,13 @@ PG_STATEMENT(look_statement, "apply_look",
     " order by queue_name collate \"C\", ordinality"
 #define CONTENTS_TYPES                                                                             \
     PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,      \
-        PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_INT4_ARRAY,         \
-        PG_BOOL_ARRAY, PG_TIMESTAMPTZ_ARRAY
+        PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BOOL_ARRAY,         \
+        PG_TIMESTAMPTZ_ARRAY
 
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
-                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16,"
-                       " p_checked => true) with ordinality"),
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+                       " with ordinality"),
              CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
@@ -76,14 +76,14 @@ PG_STATEMENT(define_look_statement, "define_look",
 #define DEFINE_SQL(call) WRITE_SQL(DEFINE_ROWS(call))
 #define DEFINED_SCHEDULES                                                                          \
     "array(select row(n.*)::queen.defined_schedule"                                                \
-    " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) as n)"
+    " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12) as n)"
 
 PG_STATEMENT(define_statement, "define_write",
              DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ")"),
              CONTENTS_TYPES);
 
 #define WORKER_ROWS                                                                                \
-    DEFINE_ROWS("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", $14, $15)")
+    DEFINE_ROWS("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", $13, $14)")
 
 PG_STATEMENT(worker_statement, "define_for_worker",
              WRITE_SQL(WORKER_ROWS " union all select *, 0 from queen.definitions_describe_v1($1)"),
@@ -156,7 +156,6 @@ static void contents_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, count, all[i].def.partition);
     PG_ARRAY(params, PG_BYTEA, count, all[i].stored);
     PG_ARRAY(params, PG_TIMESTAMPTZ, count, all[i].def.first * SECOND_US - CLOCK_PG_EPOCH_US);
-    PG_ARRAY(params, PG_INT4, count, all[i].def.syntax);
     PG_ARRAY(params, PG_BOOL, count, all[i].def.skips_overlap);
     PG_ARRAY_IF(params, PG_TIMESTAMPTZ, count, all[i].matched_us != 0,
                 all[i].matched_us - CLOCK_PG_EPOCH_US);

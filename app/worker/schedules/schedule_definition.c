@@ -13,10 +13,8 @@ bool schedule_definition_start(struct schedule_definition *def, time_t after, st
 {
     struct recurrence recurrence;
     bool valid = recurrence_open(&recurrence, def->cron, def->zone, def->every_s, err);
-    if (valid) {
+    if (valid)
         def->first = recurrence_next(&recurrence, after);
-        def->syntax = def->every_s > 0 ? CRON_SYNTAX_PLAIN : recurrence.cron.syntax;
-    }
     return valid;
 }
 

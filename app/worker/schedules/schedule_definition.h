@@ -9,7 +9,6 @@
 struct schedule_definition {
     struct slice cron, zone; /* empty with every_s */
     int64_t every_s;         /* 0 with cron */
-    int syntax;              /* of cron */
     struct slice partition, json;
     bool skips_overlap;
     struct attributes attributes;

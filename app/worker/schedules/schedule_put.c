@@ -20,9 +20,9 @@
 
 PG_STATEMENT(write_statement, "schedule_put",
              "select " SCHEDULE_COLUMNS " from queen.schedule_put_v1($1, $2, nullif($3, ''),"
-             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11, $12, $13)",
+             " nullif($4, ''), nullif($5, 0), $6, $7, $8, $9, $10, $11, $12)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_BYTEA, PG_TIMESTAMPTZ,
-             PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_TIMESTAMPTZ);
+             PG_TEXT, PG_TEXT, PG_BOOL, PG_TIMESTAMPTZ);
 
 struct put_call {
     struct admin_call admin;
@@ -93,7 +93,6 @@ static void write_build(struct pg_job *job, struct pg_params *params)
         schedule_condition_bind(&put->admin, params);
     else
         schedule_condition_bind_as_seen(&put->admin, !put->created, params);
-    pg_param_int4(params, put->def.syntax);
     pg_param_bool(params, put->def.skips_overlap);
     pg_param_int8(params, put->same_us - CLOCK_PG_EPOCH_US);
 }

@@ -32,7 +32,7 @@ declare
 begin
     select *
     into answer, warnings, changed, weakened
-    from queen.lenient_configure_v1(p_queue, p_body, p_admin, p_checked => true);
+    from queen.lenient_configure_v1(p_queue, p_body, p_admin);
 
     select stray ->> 'name'
     into v_lost

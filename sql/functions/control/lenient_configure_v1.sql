@@ -1,6 +1,6 @@
 -- lenient_configure_v1: POST /api/v1/configure.
 --
--- Parameters, Returns: as configure_v2
+-- Parameters, Returns: as configure_v2 with p_checked
 -- Algorithm:  configure ignores unknown options, so a program may keep data of its own under the
 --             name of an option that a later release has added.
 --             An invalid value of such an option is left out with a warning. A lack of access stays
@@ -15,8 +15,7 @@ create or replace function queen.lenient_configure_v1(
     out answer jsonb,
     out warnings jsonb,
     out changed text[],
-    out weakened text[],
-    p_checked boolean default false
+    out weakened text[]
 )
 language plpgsql
 as $$
@@ -31,7 +30,7 @@ declare
 begin
     select *
     into answer, warnings, changed, weakened
-    from queen.configure_v2(p_queue, p_body, p_admin, p_checked => p_checked);
+    from queen.configure_v2(p_queue, p_body, p_admin, p_checked => true);
 exception when invalid_parameter_value then
     get stacked diagnostics v_constraint = constraint_name;
     v_option := split_part(sqlerrm, ' ', 1);
@@ -44,7 +43,7 @@ exception when invalid_parameter_value then
     end if;
     select *
     into answer, warnings, changed, weakened
-    from queen.lenient_configure_v1(p_queue, v_rest, p_admin, p_checked);
+    from queen.lenient_configure_v1(p_queue, v_rest, p_admin);
     if v_option = 'retentionKeepLast' and changed && c_retention then
         raise;
     end if;

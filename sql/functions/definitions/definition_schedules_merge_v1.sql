@@ -69,7 +69,6 @@ begin
             from queen.schedule_put_v1(
                 v.queue, v.key, nullif(v.cron, ''), nullif(v.timezone, ''),
                 nullif(v.every_seconds, 0), v.partition, v.payload, v.first_at,
-                p_cron_syntax => v.cron_syntax,
                 p_skips_overlap => v.skips_overlap) as s;
             if not found then
                 raise exception 'the first tick of a schedule has passed' using errcode = 'QS003';

@@ -33,7 +33,7 @@ begin
         from unnest(p_queues) as u (name)
         cross join lateral (select x.id from queen.queues x where x.name = u.name limit 1) as q
         left join lateral (
-            select x.worker, x.started_at, x as definition
+            select x.worker, x.started_at
             from queen.queue_definitions x
             where x.queue_id = q.id
             limit 1
@@ -50,8 +50,7 @@ begin
     where case
               when o.started_at is null or o.started_at < p_worker.started_at then true
               when v_is_steady is not true then false
-              when o.worker is not null then o.worker in (select e.key from ended e)
-              else queen.definition_sender_has_ended_v1(o.definition, p_worker.started_at)
+              else o.worker is not null and o.worker in (select e.key from ended e)
           end;
     if v_queues is null then
         return '{}';

@@ -2,8 +2,7 @@
 --
 -- Parameters: p_group  NULL = the queue has none
 --             p_limit  of job_counts_cut_v1; NULL = none
---             p_held_apart  the caller counts the held jobs. For SQS and hosts of 0.7.0 they are
---                 scheduled ones.
+--             p_held_apart  the caller counts the held jobs. For SQS they are scheduled ones.
 -- Returns:    at_least  the states whose counts the limit has cut short. completed is then NULL.
 -- Algorithm:  ready, running and retrying are the figures of queue_depth_v1. Whatever is stored and
 --             in no other state is completed.

@@ -3,7 +3,7 @@
 -- Parameters: p_group  NULL = none; p_txn .. p_offset  as of job_find_v1
 --             p_found  the partition in which the worker has found the id at p_offset, or without
 --                 that a cancelled timer; NULL = it has found none
---             p_records, p_scanned  as of job_locate_v1
+--             p_scanned  as of job_locate_v1
 -- Returns:    no row if there is no such job. Its place as of job_find_v1; the other columns are
 --             NULL with source 'unhashed'.
 --             status  of job_json_v1; groups  the same for each group, as JSON; history  of
@@ -21,7 +21,6 @@ create or replace function queen.job_get_v1(
     p_partition text,
     p_offset bigint,
     p_found uuid,
-    p_records boolean default false,
     p_scanned boolean default false
 )
 returns table (
@@ -57,7 +56,7 @@ begin
         select place.*
         into source, id, number
         from queen.job_locate_v1(
-            c_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records, p_scanned) as place;
+            c_group, p_txn, p_key, p_hash, p_partition, p_offset, p_scanned) as place;
     else
         select case when p_offset is null then 'cancelled' else 'log' end,
                p_found, coalesce(p_offset, 0)

@@ -1,8 +1,7 @@
 -- job_locate_v1: job_find_v1, but also among the jobs of which only a record is left
 -- (job_history/README.md).
 --
--- Parameters: p_records  not used, but 0.7.0 passes it
---             p_scanned  the worker has searched the segments without hashes in vain
+-- Parameters: p_scanned  the worker has searched the segments without hashes in vain
 -- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter, a
 --             cancelled replay or a cancelled timer may be earlier.
 -- Tables:     job_attempts, queues, log_jobs, log_dlq, cancelled_timers, those of job_find_v1
@@ -15,7 +14,6 @@ create or replace function queen.job_locate_v1(
     p_hash bytea,
     p_partition text,
     p_offset bigint,
-    p_records boolean,
     p_scanned boolean default false,
     out source text,
     out id uuid,

@@ -4,7 +4,6 @@
 --             p_source, p_id, p_number  the place at which the page before has ended in the first
 --                 state; NULL = none
 --             p_cause   as of job_cause_places_v1; '' = any
---             p_held_apart  as of job_counts_v2
 -- Returns:    a row for each job: the state that it is listed under, and then as job_get_v1. A job
 --             whose blob is that of the row before has an empty one. If more jobs follow, or would
 --             exceed 32 MiB of messages, a last row has only NULLs.
@@ -19,8 +18,7 @@ create or replace function queen.job_page_v1(
     p_number bigint,
     p_limit int,
     p_partition text default '',
-    p_cause text default '',
-    p_held_apart boolean default false
+    p_cause text default ''
 )
 returns table (
     source text,
@@ -54,8 +52,7 @@ begin
         for source, id, number in
             select *
             from queen.job_places_v1(
-                c_group,
-                case when state = 'scheduled' and not p_held_apart then 'waiting' else state end,
+                c_group, state,
                 p_source, p_id, p_number, p_limit + 1, c_now, p_partition)
             where p_cause = ''
             union all

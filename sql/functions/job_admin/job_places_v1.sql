@@ -3,7 +3,6 @@
 -- Parameters: p_group  of job_group_v1; p_source, p_id, p_number  the last place of the page
 --                 before; NULL = none
 --             p_partition  as clients name it; '' = any
---             p_state  'waiting' = scheduled or held
 -- Algorithm:  timers come by their time, and dead ones newest first. The others come by partition,
 --             as of job_offsets_v1:
 --             the job partition, and then the others by id. Timers precede the scheduled and
@@ -29,9 +28,8 @@ as $$
 declare
     c_nil constant uuid := '00000000-0000-0000-0000-000000000000';
     c_jobs constant uuid := queen.job_partition_of_v1(p_group.queue_id);
-    c_asked constant text := p_state;
     c_listed constant boolean :=
-        p_state in ('waiting', 'scheduled', 'ready', 'running', 'retrying')
+        p_state in ('scheduled', 'ready', 'running', 'retrying')
         and p_group.cursors_from is not null
         and not p_group.seeding;
     c_only constant uuid[] := case
@@ -43,14 +41,12 @@ declare
     v_offsets bigint[];
     v_rows int;
 begin
-    p_state := coalesce(nullif(p_state, 'waiting'), 'scheduled');
-
     -- 1. Return the places outside the log: timers, dead letters or cancelled timers.
     if p_state in ('scheduled', 'held') and p_source is distinct from 'log' then
         return query
         select 'timer', timer.id, queen.job_number_v1(timer.due)
         from queen.job_timer_places_v1(
-            p_group.queue_id, c_asked, p_id, p_number, p_limit, p_partition) as timer;
+            p_group.queue_id, p_state, p_id, p_number, p_limit, p_partition) as timer;
         get diagnostics v_rows = row_count;
     elsif p_state = 'dead' then
         return query

@@ -1,6 +1,6 @@
 -- job_timer_places_v1: the next timers of a queue, by their own time.
 --
--- Parameters: p_state  scheduled, held, or waiting for both; the others as of job_places_v1
+-- Parameters: p_state  scheduled or held; the others as of job_places_v1
 -- Tables:     queues, log_timers (read)
 -- Locks:      none
 create or replace function queen.job_timer_places_v1(
@@ -20,7 +20,7 @@ begin
         select t.message_id, t.deliver_at
         from queen.timers_held_v1(c_queue, p_limit, p_after_at => c_at, p_after_id => c_id) as t
         where p_partition in ('', 'Default');
-    elsif p_state = 'scheduled' and queen.timers_are_sparse_v1(c_queue) then
+    elsif queen.timers_are_sparse_v1(c_queue) then
         return query
         select t.message_id, t.deliver_at
         from queen.timers_scheduled_v1(c_queue) as t
@@ -35,7 +35,7 @@ begin
           and t.deliver_at <= 'infinity'
           and (t.deliver_at, t.message_id) > (c_at, c_id)
           and p_partition in ('', t.partition)
-          and (p_state = 'waiting' or not queen.timer_is_held_v1(t.visible_at, t.deliver_at))
+          and not queen.timer_is_held_v1(t.visible_at, t.deliver_at)
         order by t.deliver_at, t.message_id
         limit p_limit;
     end if;

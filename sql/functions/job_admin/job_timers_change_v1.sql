@@ -80,7 +80,7 @@ begin
         end loop;
         fired := (
             select f.fired
-            from queen.log_timers_fire_v2(1000, null, 0, v_queue.name) as f
+            from queen.log_timers_fire_v2(1000, 0, v_queue.name) as f
             where f.queue is null
         );
     end if;

@@ -6,7 +6,6 @@
 --                 first look
 --             followed  the group of the last look; '' = there was none; NULL = this is the first
 --                 look
---             p_records  as of job_get_v1
 -- Returns:    ended  the call should answer, or search the segments if source is 'unhashed';
 --             partition  of a job in the log
 -- Algorithm:  only the first look searches the whole queue. An id can be used again, so the others
@@ -28,7 +27,6 @@ create or replace function queen.job_wait_v1(
     inout p_from bigint,
     inout p_since bigint default null,
     inout followed text default null,
-    p_records boolean default false,
     out ended boolean,
     out partition text
 )
@@ -102,7 +100,7 @@ begin
             select coalesce(place.source, ''), coalesce(place.id, id), coalesce(place.number, 0)
             into source, id, number
             from queen.job_locate_v1(
-                v_group, p_txn, p_key, p_hash, p_partition, p_offset, p_records) as place;
+                v_group, p_txn, p_key, p_hash, p_partition, p_offset) as place;
         end if;
         p_from := v_new.p_from;
         if source in ('', 'unhashed') then

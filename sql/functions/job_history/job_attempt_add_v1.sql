@@ -9,8 +9,7 @@ create or replace function queen.job_attempt_add_v1(
     p_job queen.log_jobs,
     p_outcome text,
     p_error text default null,
-    p_result bytea default null,
-    p_hash bytea default null
+    p_result bytea default null
 )
 returns boolean
 language plpgsql
@@ -25,7 +24,7 @@ begin
         group_id, "offset", started_at, ended_at, attempts, failures, hash, outcome, error, payload,
         created_at, copied_at)
     select *
-    from queen.job_attempt_entry_v1(p_queue, p_job, p_outcome, p_error, p_result, p_hash, c_now);
+    from queen.job_attempt_entry_v1(p_queue, p_job, p_outcome, p_error, p_result, null, c_now);
     if found and queen.job_attempts_trim_due_v1(p_job.attempts) then
         perform queen.job_attempts_trim_v1(
             p_job.group_id, p_job.partition_id, array[p_job."offset"]);

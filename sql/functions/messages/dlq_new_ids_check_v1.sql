@@ -1,8 +1,7 @@
 -- dlq_new_ids_check_v1: checks that dead letters may return to their queue under new ids.
 --
--- Raises:     22023 if one has a receipt. Either the caller is a host of 0.9.0 or older, or the
---             receipt was committed after the host had read the dead letter. The new id is inside
---             a compressed segment, so SQL cannot correct it.
+-- Raises:     22023 if one has a receipt, which was committed after the host had read the dead
+--             letter. The new id is inside a compressed segment, so SQL cannot correct it.
 -- Tables:     those of dlq_keeps_id_v1
 -- Locks:      none
 create or replace function queen.dlq_new_ids_check_v1(p_ids uuid[])

@@ -5,7 +5,8 @@
 --                 their copies
 --             p_message_ids  of the copies
 --             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
--- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
+-- Returns:    false if one of the dead letters or partitions is gone, or if the copies of strict
+--             jobs do not come last; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1
 -- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication
 --             is skipped.
@@ -24,8 +25,6 @@ create or replace function queen.dlq_replay_step_v2(
 )
 returns boolean
 language plpgsql
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
-set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_has_strict constant boolean := queen.dlq_flows_lock_v1(p_ids);
@@ -59,9 +58,7 @@ begin
             or v_segments < 0
             or 1 < any (p_counts[v_segments + 1:])
         then
-            raise exception 'this host cannot replay a job with flow.strict among others: '
-                'upgrade it, or use limit 1'
-                using errcode = '22023';
+            return false;
         end if;
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)
         from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash,

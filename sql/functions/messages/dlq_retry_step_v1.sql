@@ -1,8 +1,7 @@
 -- dlq_retry_step_v1: dlq_replay_step_v2 with onlyFailedGroup: each dead letter becomes a row of its
 -- group, due at once.
 --
--- Parameters: aligned: the dead letters, and their copies as segments of one message. p_message_ids
---             is not read.
+-- Parameters: aligned: the dead letters, and their copies as segments of one message.
 --             p_txns  the transaction ids of the copies; NULL = the caller has checked them
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1 and dlq_retry_target_v1
@@ -12,7 +11,6 @@
 --             ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(
     p_ids uuid[],
-    p_message_ids uuid[],
     p_txns bytea[],
     p_counts int[],
     p_hashes bytea[],

@@ -53,7 +53,7 @@ begin
     end if;
     if p_retries > 0 then
         v_done := queen.dlq_retry_step_v1(
-            c_retried, p_message_ids[:p_retries], p_txns[:p_retries], p_counts[:p_retries],
+            c_retried, p_txns[:p_retries], p_counts[:p_retries],
             p_hashes[:p_retries], p_blobs[:p_retries]);
     end if;
     if v_done and p_retries < cardinality(p_ids) then

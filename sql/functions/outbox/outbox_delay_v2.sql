@@ -1,7 +1,7 @@
 -- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message
 -- of the log, or a job waits under their key.
 --
--- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used
+-- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1
 --             p_timer_*           a segment of one frame for each row
 --             p_ids               the rows; those that another keeper or an earlier try has moved
 --                 are passed over
@@ -24,7 +24,6 @@ create or replace function queen.outbox_delay_v2(
     p_verified bigint[],
     p_blobs bytea[],
     p_request_id uuid,
-    p_retry boolean,
     p_verified_from bigint[],
     p_verified_ids uuid[],
     p_verified_at timestamptz[],
@@ -34,7 +33,6 @@ create or replace function queen.outbox_delay_v2(
     p_suspect_counts int[],
     p_suspect_offsets bigint[],
     p_tell int,
-    p_timer_counts int[],
     p_timer_hashes bytea[],
     p_timer_blobs bytea[],
     p_ids bigint[]

@@ -1,14 +1,13 @@
 -- outbox_read_v1: the oldest messages of the outbox: at most p_most_rows, and no further one after
 -- p_most_bytes of payloads.
 --
--- Parameters: p_delayed  also those with a delay
 -- Returns:    no rows during push maintenance; dedups: the queue has a dedup window
 -- Algorithm:  at a row with job_queue whose queue is missing, it creates all such queues of the
 --             page.
 -- Tables:     outbox, queues, system_state (read), those of job_queue_create_v1
 -- Locks:      new queues by name
 create or replace function queen.outbox_read_v1(
-    p_delayed boolean default false, p_most_rows int default 1000, p_most_bytes int default 8 << 20
+    p_most_rows int default 1000, p_most_bytes int default 8 << 20
 )
 returns table (
     id bigint,
@@ -43,7 +42,7 @@ begin
                    sum(octet_length(x.payload)) over (order by x.id)
                        - octet_length(x.payload) as before
             from queen.outbox x
-            where x.id >= c_first and (p_delayed or x.deliver_at is null)
+            where x.id >= c_first
             order by x.id
             limit p_most_rows
         ) as o

@@ -1,6 +1,5 @@
 -- outbox_trailer_v1: the trailer of app/log/attributes.h, or ''.
 --
--- It is part of the stored payload, so the keepers of earlier releases move it too.
 --
 -- Parameters: p_headers  of outbox_headers_v1
 -- Raises:     SQLSTATE 22023 for a trace id that is no UUID

@@ -4,7 +4,6 @@
 --             p_limit             partitions at most, each
 --             p_after             aligned: look only at the next p_limit rows of the work list, from here on
 --                                 ('-infinity' = the first); NULL = at all
---             p_jobs, p_limits    not used, but 0.7.0 passes them
 -- Returns:    per pair, by its ordinal: ready: the partitions, oldest claimable first. NULL unless the
 --             claims are undelayed (claim_is_undelayed_v1), and need no job partition that the board cannot list.
 --             A limited group is listed whole or not at all, and only if it has room for all its ready partitions.
@@ -17,8 +16,7 @@
 -- Tables:     those of log_pop_wait_v1 and job_group_is_idle_v1
 -- Locks:      those of log_pop_wait_v1
 create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text[], p_limit int,
-                                                  p_after timestamptz[] default null, p_jobs boolean default false,
-                                                  p_limits boolean default false)
+                                                  p_after timestamptz[] default null)
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan

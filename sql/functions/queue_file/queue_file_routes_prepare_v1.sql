@@ -18,19 +18,15 @@ declare
     v_readers text[];
     v_sources text[];
 begin
-    -- 1. List the file's routes. A host of 1.0.0 may send a `from` of any form.
+    -- 1. List the file's routes.
     select array_agg(listed.name), array_agg(source.stored_name)
     into v_readers, v_sources
     from unnest(p_queues, p_options) as listed (name, options),
          queen.reader_sources_v1(
              jsonb_populate_record(
                  null::queen.queues,
-                 jsonb_build_object(
-                     'name', listed.name,
-                     'reads_from', case
-                         when jsonb_typeof(listed.options -> 'from') = 'array'
-                             then listed.options -> 'from'
-                     end))) as source;
+                 jsonb_build_object('name', listed.name, 'reads_from', listed.options -> 'from'))
+         ) as source;
 
     -- 2. End the other routes into its queues.
     perform queen.reader_unlink_v1(ended.link)

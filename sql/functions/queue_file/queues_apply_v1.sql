@@ -7,7 +7,6 @@
 --                 NULL. Only the caller can compare encrypted payloads.
 --             p_dry_run     everything is done and then rolled back
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
---             p_checked     as of reader_options_meant_v1
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
@@ -31,13 +30,11 @@ create or replace function queen.queues_apply_v1(
     p_partitions text[],
     p_payloads bytea[],
     p_first_at timestamptz[],
-    p_syntaxes int[],
     p_skips boolean[],
     p_matched_at timestamptz[],
     p_override boolean,
     p_dry_run boolean,
-    p_same_at timestamptz[] default null,
-    p_checked boolean default false
+    p_same_at timestamptz[] default null
 )
 returns table (
     queue_name text,
@@ -87,16 +84,14 @@ begin
         raise serialization_failure using message = 'a queue has become a reader meanwhile';
     end if;
 
-    -- 2. Warn of the unread sources that the file removes. Apply the options of each queue. A host
-    --    of 1.0.0 may send a `from` of any form.
+    -- 2. Warn of the unread sources that the file removes. Apply the options of each queue.
     return query
     select queues.name, text 'warning' as kind, removal.warning as subject,
            null::text as old_value, null::text as new_value, null::queen.schedules as schedule
     from unnest(p_queues, c_options) as listed (name, options)
     join queen.queues on queues.name = listed.name
     cross join lateral queen.reader_removal_warnings_v1(
-        queues,
-        case when jsonb_typeof(listed.options -> 'from') = 'array' then listed.options -> 'from' end
+        queues, nullif(listed.options -> 'from', 'null')
     ) as removal (warning)
     where v_has_routes;
     foreach v_index in array queen.queue_file_routes_prepare_v1(p_queues, c_options) loop
@@ -105,8 +100,7 @@ begin
         return query
         select queue_name, change.*, null::queen.schedules as schedule
         from queen.queue_apply_options_v1(
-            queue_name, c_options[v_index], queue_name <> all (v_existing), p_override,
-            p_checked) as change;
+            queue_name, c_options[v_index], queue_name <> all (v_existing), p_override) as change;
     end loop;
     v_configuring := null;
 
@@ -116,8 +110,8 @@ begin
         select *
         from unnest(
             p_owners, p_keys, p_crons, p_timezones, p_every_seconds, p_partitions, p_payloads,
-            p_first_at, p_syntaxes, p_skips, p_matched_at, p_same_at) as wanted (
-            queue, key, cron, timezone, every_seconds, partition, payload, first_at, syntax, skips,
+            p_first_at, p_skips, p_matched_at, p_same_at) as wanted (
+            queue, key, cron, timezone, every_seconds, partition, payload, first_at, skips,
             matched_at, same_at)
     loop
         queue_name := v_wanted.queue;
@@ -129,7 +123,6 @@ begin
             queue_name, subject, nullif(v_wanted.cron, ''), nullif(v_wanted.timezone, ''),
             nullif(v_wanted.every_seconds, 0), v_wanted.partition, v_wanted.payload,
             v_wanted.first_at,
-            p_cron_syntax => v_wanted.syntax,
             p_skips_overlap => v_wanted.skips,
             p_same_at => v_wanted.same_at);
         if not found then

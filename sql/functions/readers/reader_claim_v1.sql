@@ -3,11 +3,8 @@
 -- Parameters: p_group_id  of queue_sources; p_lease  the lease's id
 --             p_messages, p_partitions, p_bytes  the most that it takes
 --             p_after  as of reader_page_v1, which also describes `reached`
---             p_knows_dedup_by  the caller obeys dedups_by_message, unlike a keeper of 1.1.0
---             p_knows_logic  it parses the forms of condition_needs_logic_v1, unlike that keeper
--- Returns:    no rows if the queue does not read that source any more, or the caller would merge
---             messages that must stay apart, or cannot parse the condition. Otherwise a row for
---             each segment, by partition and offset, and a last row about the reader:
+-- Returns:    no rows if the queue does not read that source any more. Otherwise a row for each
+--             segment, by partition and offset, and a last row about the reader:
 --             spread           as spread_in_effect_v1
 --             keeps_partition  a copy goes to the partition of the same name
 --             encrypts, needs_key  the reader has encryptionEnabled, and some host has a key
@@ -29,9 +26,7 @@ create or replace function queen.reader_claim_v1(
     p_messages int,
     p_partitions int,
     p_bytes int,
-    p_after bigint,
-    p_knows_dedup_by boolean default false,
-    p_knows_logic boolean default false
+    p_after bigint
 )
 returns table (
     partition_id uuid,
@@ -80,15 +75,7 @@ begin
     join queen.queues reader on reader.id = link.reader_id
     join queen.queues source on source.id = link.source_id
     join queen.log_groups place on place.id = link.group_id
-    where link.group_id = p_group_id
-      and (p_knows_dedup_by or reader.reads_dedup_by is distinct from 'message')
-      and (p_knows_logic
-           or not exists (
-               select
-               from queen.reader_sources_v1(reader) as listed
-               where listed.stored_name = source.name
-                 and queen.condition_needs_logic_v1(listed.condition)
-           ));
+    where link.group_id = p_group_id;
     if not found then
         return;
     end if;
@@ -145,9 +132,7 @@ begin
     cross join queen.reader_sources_v1(queues) as listed
     cross join queen.spread_in_effect_v1(queues.spread, queues.lease_scope) as target (spread)
     where link.group_id = p_group_id
-      and listed.stored_name = v_link.source
-      and (p_knows_dedup_by or queues.reads_dedup_by is distinct from 'message')
-      and (p_knows_logic or not queen.condition_needs_logic_v1(listed.condition));
+      and listed.stored_name = v_link.source;
     if not found then
         raise exception 'the options of the reader have just changed' using errcode = 'QR001';
     end if;

@@ -2,13 +2,11 @@
 -- the rows of group 0 whose messages are gone. It also calls job_letters_sweep_v1,
 -- job_attempts_purge_v1 and job_receipts_purge_v1.
 --
--- Parameters: p_copies  call job_copies_expire_v1 too, which keepers up to 0.8.0 do not call
---                 themselves
 -- Returns:    rows deleted
 -- Algorithm:  it steps through the groups that have rows.
 -- Tables:     log_jobs, cancelled_timers (delete), log_groups, queues, log_partitions (read)
 -- Locks:      those rows FOR UPDATE SKIP LOCKED
-create or replace function queen.jobs_purge_v1(p_max_rows int, p_copies boolean default true)
+create or replace function queen.jobs_purge_v1(p_max_rows int)
 returns bigint
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -73,9 +71,6 @@ begin
         perform queen.retry_tallies_void_v1(v_group_id) where v_rows > 0;
         v_total := v_total + v_rows;
     end loop;
-    if p_copies then
-        v_total := v_total + queen.job_copies_expire_v1(p_max_rows);
-    end if;
     return v_total + queen.job_letters_sweep_v1(p_max_rows)
             + queen.job_attempts_purge_v1(p_max_rows) + queen.job_receipts_purge_v1(p_max_rows);
 end

@@ -4,7 +4,6 @@
 --             p_payload   as it is stored
 --             p_first_at  the first time of p_cron from now on
 --             p_if_match, p_if_none_match  as for schedule_meets_v1
---             p_cron_syntax  the version of the grammar that p_cron needs (app/wire/cron.h)
 --             p_same_at   its updated_at, if the caller found that only its encryption or its
 --                 producer changes
 -- Returns:    the row; none if a condition fails, or if p_first_at is needed and has passed. The
@@ -26,7 +25,6 @@ create or replace function queen.schedule_put_v1(
     p_first_at timestamptz,
     p_if_match text default '',
     p_if_none_match text default '',
-    p_cron_syntax int default 1,
     p_skips_overlap boolean default false,
     p_same_at timestamptz default null
 )
@@ -78,7 +76,6 @@ begin
                 payload = p_payload,
                 next_at = v_next,
                 updated_at = clock_timestamp(),
-                cron_syntax = p_cron_syntax,
                 attempts = 0,
                 last_error = null,
                 retry_at = case when schedule.paused then schedule.retry_at end,
@@ -95,10 +92,10 @@ begin
             into v_new;
         else
             insert into queen.schedules as schedule (
-                queue, key, cron, timezone, every_seconds, partition, payload, next_at, cron_syntax,
+                queue, key, cron, timezone, every_seconds, partition, payload, next_at,
                 skips_overlap)
             values (p_queue, p_key, p_cron, p_timezone, p_every_seconds, p_partition, p_payload,
-                    v_next, p_cron_syntax, p_skips_overlap)
+                    v_next, p_skips_overlap)
             on conflict
             do nothing
             returning schedule.*

@@ -4,7 +4,6 @@
 -- Parameters: p_limit    most schedules
 --             p_from     first_at of schedules_next_v1
 --             p_has_key  whether the keeper can encrypt
---             p_cron_syntax  the newest version of the grammar that it can parse (app/wire/cron.h)
 -- Returns:    the rows, by time zone; version identifies the row's content, and needs_key says that
 --             its queue is encrypted
 -- Algorithm:  earliest first, passing over locked rows. At most 64 KiB of messages, or one larger,
@@ -12,7 +11,7 @@
 -- Tables:     schedules, queues, system_state (read)
 -- Locks:      rows of schedules, never waiting
 create or replace function queen.schedules_due_v1(
-    p_limit int, p_from timestamptz, p_has_key boolean, p_cron_syntax int default 1
+    p_limit int, p_from timestamptz, p_has_key boolean
 )
 returns table (
     queue text,
@@ -43,14 +42,13 @@ begin
           and s.awaits_key
           and s.next_at <= c_now
           and s.visible_at > c_now
-          and s.cron_syntax <= p_cron_syntax
         order by s.next_at
         limit p_limit
         for update skip locked
     ), visible as (
         select s.xmin as version, s.*
         from queen.schedules s
-        where s.visible_at between p_from and c_now and s.cron_syntax <= p_cron_syntax
+        where s.visible_at between p_from and c_now
         order by s.visible_at
         limit p_limit
         for update skip locked

@@ -1,7 +1,7 @@
 -- schedules_next_v1: when a keeper has to look at the schedules next.
 --
--- Parameters: p_from, p_ahead_ms  as for log_timers_fire_v2
---             p_has_key, p_cron_syntax  as for schedules_due_v1
+-- Parameters: p_ahead_ms  as for log_timers_fire_v2
+--             p_has_key   as for schedules_due_v1
 -- Returns:    first_at  the earliest visible_at, or next_at of a schedule that awaits a keeper with
 --                 a key
 --             wait_us   microseconds until then; 0 = now. Both are NULL if there is none, or firing
@@ -9,10 +9,8 @@
 -- Tables:     schedules, system_state (read)
 -- Locks:      none
 create or replace function queen.schedules_next_v1(
-    p_from timestamptz,
     p_ahead_ms int,
     p_has_key boolean,
-    p_cron_syntax int default 1,
     out first_at timestamptz,
     out wait_us bigint
 )
@@ -24,21 +22,13 @@ declare
     c_until constant timestamptz := c_now + p_ahead_ms * interval '1 ms';
     v_first timestamptz := queen.schedules_first_v1(c_until);
 begin
-    if v_first is not null then
-        select s.visible_at
-        into v_first
-        from queen.schedules s
-        where s.visible_at between v_first and c_until and s.cron_syntax <= p_cron_syntax
-        order by s.visible_at
-        limit 1;
-    end if;
     if p_has_key then
         v_first := least(
             v_first,
             (
                 select s.next_at
                 from queen.schedules s
-                where s.awaits_key and s.cron_syntax <= p_cron_syntax
+                where s.awaits_key
                 order by s.next_at
                 limit 1
             ));

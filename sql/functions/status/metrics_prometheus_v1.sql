@@ -147,7 +147,7 @@ as $$
             ('queen_group_last_expiry_age_seconds', queen.seconds_since_v1(loss.lost_at)))
             as figure (family, value)
         union all
-        select * from queen.metrics_readers_v1(1000)
+        select * from queen.metrics_readers_v1()
         union all
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all

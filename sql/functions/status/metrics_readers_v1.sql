@@ -1,11 +1,11 @@
 -- metrics_readers_v1: the samples that count what reading queues have judged, matched and dropped.
 --
--- Parameters: p_limit  how many pairs of a reader and a source are shown. Those with a match that
---                 has no copy come first, and then the oldest, so that a series seldom goes.
--- Returns:    nothing about a pair that has never counted a message
+-- Returns:    nothing about a pair of a reader and a source that has never counted a message
+-- Algorithm:  it shows 1,000 pairs. Those with a match that has no copy come first, and then the
+--             oldest, so that a series seldom goes.
 -- Tables:     queue_sources, queues, those of reader_counts_v1 (read)
 -- Locks:      none
-create or replace function queen.metrics_readers_v1(p_limit int)
+create or replace function queen.metrics_readers_v1()
 returns table (family text, labels text, value bigint)
 language sql stable
 as $$
@@ -13,7 +13,7 @@ as $$
         select link.reader_id, link.source_id, counts.judged, counts.matched, link.duplicates,
                link.left_out, link.merged_at,
                row_number() over (order by link.duplicates + link.left_out = 0, link.group_id)
-                   <= p_limit as is_shown
+                   <= 1000 as is_shown
         from queen.queue_sources link
         cross join lateral queen.reader_counts_v1(link) as counts
         where counts.generation + link.duplicates + link.left_out > 0

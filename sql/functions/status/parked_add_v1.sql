@@ -3,8 +3,8 @@
 -- Parameters: p_worker  its process id
 --             p_queues, p_polls  aligned; a queue may occur several times. Empty once the last poll
 --                 has left.
---             p_groups, p_by_labels  aligned with them; NULL from a host of 1.0.0. Polls by
---                 namespace or task count for their group, and not for the queue.
+--             p_groups, p_by_labels  aligned with them. Polls by namespace or task count for their
+--                 group, and not for the queue.
 -- Algorithm:  a minute keeps the latest count, and each queue's highest. The row is written only
 --             when the count changes, and the commit waits for neither the disk nor a standby.
 -- Tables:     parked_minute (insert, update), queues (read)
@@ -40,7 +40,7 @@ begin
     by_queue as (
         select waiting.queue_id as id, sum(waiting.polls) as polls
         from waiting
-        where waiting.by_labels is not true
+        where not waiting.by_labels
         group by waiting.queue_id
     ),
     by_group as (

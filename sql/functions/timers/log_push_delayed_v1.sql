@@ -1,7 +1,7 @@
 -- log_push_delayed_v1: stores the delayed items of a push.
 --
--- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1; p_retry is not used, because a
---                 timer knows its own message
+-- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1. There is no p_retry, because a
+--                 timer knows its own message.
 --             p_timer_*           as log_timers_apply_v1
 --             p_new_ids           the broker has just made every transaction id, so the log has
 --                 none of them. The probes then only create their partitions: they lock none, and
@@ -19,7 +19,6 @@ create or replace function queen.log_push_delayed_v1(
     p_verified bigint[],
     p_blobs bytea[],
     p_request_id uuid,
-    p_retry boolean,
     p_verified_from bigint[],
     p_verified_ids uuid[],
     p_verified_at timestamptz[],

@@ -2,13 +2,11 @@
 -- transaction: every timer delivers once, whoever fires and whenever it dies.
 --
 -- Parameters: p_limit     most timers
---             p_from      unused; keepers up to 0.8.0 pass the last resume_at
 --             p_ahead_ms  how far to look for the next timer; NULL = no limit
 --             p_queue     fire only the timers of this queue; NULL = of all
 --             p_pace_ms   how long the caller may pause for the sake of a larger batch
 -- Returns:    the rows of log_timers_store_v1 for the timers that were fired, and one with NULL as queue: how many were, and in how
---             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off),
---             and resume_at, which only those keepers read.
+--             many microseconds the next is due (0 = now; NULL = there is none, or firing is switched off).
 --             prompt_us is like next_us, for the time at which such a pause must end (timers_prompt_at_v1,
 --             flows_hurry_at_v1).
 --             A row that has fired 0 names a partition in which timers_reopen_v1 has opened jobs.
@@ -26,9 +24,9 @@
 --             log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: those of flows_step_v1, log_timers rows (never waiting), those of log_timers_store_v1,
 --             those of timers_reopen_v1 and push_receipts_add_v1
-create or replace function queen.log_timers_fire_v2(p_limit int, p_from timestamptz default null, p_ahead_ms int default null,
+create or replace function queen.log_timers_fire_v2(p_limit int, p_ahead_ms int default null,
                                                     p_queue text default null, p_pace_ms int default 0)
-returns table (queue text, partition text, fired bigint, next_us bigint, resume_at timestamptz, prompt_us bigint,
+returns table (queue text, partition text, fired bigint, next_us bigint, prompt_us bigint,
                partition_id uuid, last_offset bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -120,7 +118,7 @@ begin
     end if;
     if v_reopening is not null then
         return query
-        select r.queue, queen.job_partition_name_v1(), 0::bigint, null::bigint, null::timestamptz, null::bigint,
+        select r.queue, queen.job_partition_name_v1(), 0::bigint, null::bigint, null::bigint,
                r.partition_id, r.last_offset
         from queen.timers_reopen_v1(v_reopening) as r;
         v_flows_at := least(v_flows_at, v_now + queen.flows_interval_v1());
@@ -149,7 +147,6 @@ begin
     select null::text, null::text, coalesce((select sum(c) from unnest(v_counts) as c), 0)::bigint,
            (select greatest(ceil(extract(epoch from n.at - clock_timestamp()) * 1000000), 0)::bigint
             from (select least(v_next, v_flows_at, v_prompt)) as n (at) where n.at is not null),
-           v_now,
            (select greatest(ceil(extract(epoch from v_prompt - clock_timestamp()) * 1000000), 0)::bigint
             where v_prompt is not null),
            null::uuid, null::bigint;

@@ -293,7 +293,7 @@ begin
                            )::queen.letter_snapshot);
             end if;
             v_acks := queen.log_transaction_acks_v2(
-                p_acks.leases, v_cursors, v_snapshots, p_acks.restores,
+                p_acks.leases, v_cursors, v_snapshots, p_restores => true,
                 p_only_acks => num_nonnulls(v_kv, v_timers, v_pushes, p_positions) = 0);
         end if;
 
@@ -302,7 +302,7 @@ begin
             raise exception 'requiredLeases: invalid or expired lease' using errcode = 'QT005';
         end if;
         if p_positions is not null then
-            perform queen.positions_apply_v1(p_positions, p_acks.leases, p_acks.restores);
+            perform queen.positions_apply_v1(p_positions, p_acks.leases);
         end if;
 
         -- 10. Check that the acks or positions have released the original of each postponement, and

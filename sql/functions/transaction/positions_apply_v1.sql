@@ -1,7 +1,7 @@
 -- positions_apply_v1: moves the cursors that transaction_lock_v1 has locked, and ends their leases
 -- as a seek does.
 --
--- Parameters: p_leases, p_restores  as of positions_settle_v1
+-- Parameters: p_leases  as of positions_settle_v1
 -- Algorithm:  a NULL offset returns the cursor to where the group's subscription starts.
 --             A position that settles jobs moves no cursor. Each cursor gets the metadata of its
 --             last position, of either kind.
@@ -10,7 +10,7 @@
 --             (read), those of job_letters_seek_v1 and jobs_seek_v1
 -- Locks:      those of positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(
-    p_positions jsonb, p_leases text[] default '{}', p_restores boolean default false
+    p_positions jsonb, p_leases text[] default '{}'
 )
 returns void
 language plpgsql
@@ -20,7 +20,7 @@ declare
     v_moves jsonb;
     v_back record;
 begin
-    v_moves := queen.positions_settle_v1(p_positions, p_leases, p_restores);
+    v_moves := queen.positions_settle_v1(p_positions, p_leases);
     perform queen.job_letters_seek_v1(
         row(g.*), r.partition_id, c.committed,
         coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)),

@@ -2,7 +2,6 @@
 -- that job is a partition of its own.
 --
 -- Parameters: p_leases  the lease ids that the transaction names
---             p_restores  as of log_ack_by_hash_v1
 -- Returns:    the other positions
 -- Raises:     QT006 with gaps of log_hash_gap_v1 as DETAIL, if a job's record would lack its id
 -- Algorithm:  the job's lease must be live, or one of p_leases.
@@ -14,7 +13,7 @@
 --             log_txns_between_v1 and job_ack_v1
 -- Locks:      those of job_ack_v1; the caller holds the cursors
 create or replace function queen.positions_settle_v1(
-    p_positions jsonb, p_leases text[] default '{}', p_restores boolean default false
+    p_positions jsonb, p_leases text[] default '{}'
 )
 returns jsonb
 language plpgsql
@@ -58,7 +57,7 @@ begin
             -- Each gap is cut to the job's own segment, so that none overlap.
             select jsonb_set(wide, '{last}', wide -> 'first') as gap
             from queen.log_hash_gap_v1(j.partition_id, j."offset", j."offset", j."offset") as wide
-            where j.hash is null and v_lease.job_history and p_restores
+            where j.hash is null and v_lease.job_history
             offset 0
         ) as purged on true
         where j.partition_id = v_lease.partition_id

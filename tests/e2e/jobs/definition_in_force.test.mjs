@@ -158,26 +158,6 @@ describe('the definition in force', { concurrency: 4 }, () => {
         await assertInForce(queue, NEW);
     });
 
-    it('is that of a package of 0.9.0 for as long as its worker runs', async () => {
-        const [queue, current] = await deploy(NEW);
-        await define(queue, OLD);
-        await run(60, current); // It prepares its other tasks.
-        const unnamed = new Worker(queue);
-        await run(200, current, unnamed);
-        await assertInForce(queue, OLD);
-        await unnamed.stop();
-        await run(50, current);
-        await assertInForce(queue, NEW);
-    });
-
-    it('returns from a package of 0.9.0 that stops at once', async () => {
-        const [queue, current] = await deploy(NEW);
-        await define(queue, OLD);
-        await new Worker(queue).stop();
-        await run(50, current);
-        await assertInForce(queue, NEW);
-    });
-
     it('is that of a script until a worker starts', async () => {
         const [queue, old, current] = await deploy(OLD, OLD);
         const starting = new Worker(queue, OLD);
@@ -192,7 +172,7 @@ describe('the definition in force', { concurrency: 4 }, () => {
         await assertInForce(queue, OLD);
     });
 
-    it('is that of a script although a worker of 0.9.0 stops', async () => {
+    it('is that of a script although a worker without definitions stops', async () => {
         const [queue, current] = await deploy(OLD);
         const unnamed = new Worker(queue);
         await define(queue, OLD);

@@ -7,7 +7,7 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, run } from '../../lib/instance.mjs';
 import { lockPartitionsSql, pinTimerSql } from '../../lib/internals/log_locks.mjs';
-import { READ_OUTBOX, outboxIsEmpty } from '../../lib/internals/outbox.mjs';
+import { outboxIsEmpty } from '../../lib/internals/outbox.mjs';
 import { ageFirstDelay, ageReceipt, purgeReceipts, receiptCount } from '../../lib/internals/receipts.mjs';
 import { fireTimers, fireTimersSql, makeTimersDue, makeTimersDueSql, storedTimers, timerCount } from '../../lib/internals/timers.mjs';
 import { ageHashes } from '../../lib/internals/txns.mjs';
@@ -311,7 +311,6 @@ describe('delayed pushes', () => {
             [call('x', "'NaN'"), /delay_seconds: the limit/], [call('x', "null, 'infinity'"), /deliver_at: the limit/],
             [call('x'.repeat(513), '1'), /transaction_id has 513 bytes/],
         ]) await assert.rejects(sql(`select ${text}`), error);
-        assert.match(await sql(`begin; select ${call('x', '5')}; select 'old keeper: ' || count(*) from (${READ_OUTBOX}) as seen; rollback`), /old keeper: 0/);
     });
 
     it('a retry after a lost answer is queued once', async () => {

@@ -273,8 +273,6 @@ static void test_hints_that_do_not_fit_still_name_their_queues(void **)
         hint_list_add_event(
             &hints, &(struct board_event){.key = {queue, 0}, .partition = JOBS, .last = -1});
     size_t count = hint_list_take(&hints, shm, words);
-    for (size_t i = 0; i < count; i++) /* an older host would wake every queue */
-        assert_true(words[i] != 0 || (i > 0 && words[i - 1] == UINT64_MAX));
     assert_int_equal(hint_words_enter(&hints, shm, words, count, records), QUEUES);
     for (size_t i = 0; i < QUEUES; i++) {
         assert_in_range(records[i].queue, 1, QUEUES);

@@ -14,11 +14,10 @@ enum {
     REFRESH_PARTITIONS_MAX = 2000, /* that it reads for each of them */
 };
 
-PG_STATEMENT(
-    refresh_statement, "ready_look",
-    "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4, true, true)"
-    " order by ordinal",
-    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
+PG_STATEMENT(refresh_statement, "ready_look",
+             "select ready, next_ms, reached from queen.log_pop_ready_v1($1, $2, $3, $4)"
+             " order by ordinal",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4, PG_TIMESTAMPTZ_ARRAY);
 
 struct refresh_request {
     TAILQ_ENTRY(refresh_request) link;
