@@ -192,7 +192,7 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip: skipFor(BEFORE_UN
                 assert.deepEqual(await db.callable(role), ['safe_time_mark_raise_v1', 'sequences_repair_v1']);
                 await db.sql(`select queen.configure_v2('${role}', '{"queue": "${role}", "options": {"profile": "jobs"}}', false);
                     select queen.queue_changes_confirm_v1(queen.queue_changes_pending_v1('{${role}}'));
-                    select queen.queue_delete_v2('${role}', null, null, null)`, role);
+                    select queen.queue_delete_v2('${role}', null, null, null, p_force => false)`, role);
             }
             const tables = (condition) => db.sql(`select distinct relname from pg_class, unnest('{select,insert,update,delete}'::text[]) as privilege
                 where relnamespace = 'queen'::regnamespace and relkind = 'r' and ${condition}`);

@@ -138,7 +138,7 @@ select pg_temp.push('ns.t1', 'p', '{a}'), pg_temp.push('ns.t2', 'p', '{b}'), pg_
 select pg_temp.age('ns.t2', 'p', interval '1 minute');
 create function pg_temp.discover(p_ns text, p_task text, p_group text, p_budget int default 10, p_parts int default 10) returns text language sql as $$
     select coalesce(string_agg(d.queue || '/' || d.partition || ':' || convert_from(d.blob, 'UTF8') || ':' || d.lease_seconds, ' '), max(d.retry_after_ms)::text, 'nothing')
-    from queen.log_pop_discover_v1(p_ns, p_task, p_group, p_budget, p_parts, 0, 'w', false, 'all', '') d $$;
+    from queen.log_pop_discover_v1(p_ns, p_task, p_group, p_budget, p_parts, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null) d $$;
 select pg_temp.configure('ns.t1', '{"leaseTime":7}');
 select is(pg_temp.discover('ns', '', 'd1'), 'ns.t2/p:b:60 ns.t1/p:a:7', 'by namespace, oldest first over all queues, each queue''s lease time');
 select cmp_ok(pg_temp.discover('ns', '', 'd1')::int, '<=', 7000, 'leased: the earliest end');

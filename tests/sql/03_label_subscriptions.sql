@@ -27,7 +27,7 @@ create function pg_temp.costs(p_queue text) returns bigint[] language sql as $$
     select array[
         pg_temp.reads(format($q$select pg_temp.push(%L, 'p', '{a}')$q$, p_queue)),
         pg_temp.reads(format($q$select pg_temp.push(%L, 'later', '{b}')$q$, p_queue)),
-        pg_temp.reads($q$select queen.log_pop_discover_v1('n', '', 'g', 1, 1, 60, 'w', true, 'new', '')$q$),
+        pg_temp.reads($q$select queen.log_pop_discover_v1('n', '', 'g', 1, 1, 60, 'w', true, 'new', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$q$),
         pg_temp.reads($q$select pg_temp.delete_group('nobody', null, true)$q$)] $$;
 
 select queen.label_subscribe_v1('n', '', 'g', 'new', ''), pg_temp.subscribe_others(1, 2) \g /dev/null

@@ -5,7 +5,7 @@ select no_plan();
 
 create function pg_temp.discover(p_namespace text) returns text language sql as $$
     select format($q$select coalesce(convert_from(blob, 'UTF8'), 'again in ' || retry_after_ms, 'none')
-                     from queen.log_pop_discover_v1(%L, '', 'g', 9, 9, 60, 'w', true, 'new', '')$q$,
+                     from queen.log_pop_discover_v1(%L, '', 'g', 9, 9, 60, 'w', true, 'new', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$q$,
                   p_namespace) $$;
 create function pg_temp.push_to(p_queue text) returns text language sql as $$
     select format($q$select pg_temp.push(%L, 'p', '{m}')$q$, p_queue) $$;
@@ -56,7 +56,7 @@ select is(pg_temp.groups('late.second'), '', 'and does not get its group');
 -- A partition that is born beside a seek gets no cursor from either.
 select pg_temp.on('a', pg_temp.push_to('sought'));
 select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select pg_temp.push('sought', 'born', '{beside}')$$);
-select pg_temp.on('b', $$select queen.group_seek_v2('g', 'sought', null, false, '1970-01-01Z')::text$$);
+select pg_temp.on('b', $$select queen.group_seek_v2('g', 'sought', null, false, '1970-01-01Z', p_ids => '', p_offset => null)::text$$);
 select pg_temp.do('a', 'commit');
 select queen.log_group_register_v1(array[id], '{g}', '{new}', '{""}', null) from queen.queues where name = 'sought';
 select is(pg_temp.pop('sought', 'w', 9, 1, 'g', 'born'), 'born:beside', 'it starts where the seek went');

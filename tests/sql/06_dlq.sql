@@ -30,7 +30,7 @@ select pg_temp.pop('l' || i, 'w', 9, 9) from generate_series(1, 2) i;
 select pg_temp.file('l' || i, 'w', 0, 'l' || i || k, 'g', 'p' || k) from generate_series(1, 2) i, generate_series(1, 2) k;
 update queen.log_dlq set failed_at = timestamptz '2026-01-01' + make_interval(days => substring(error from 2)::int) where error like 'l%';
 create function pg_temp.list(p_queue text, p_group text, p_partition text, p_from text default null, p_to text default null, p_limit int default 100, p_offset int default 0) returns text language sql as $$
-    select string_agg(d.error, ' ') from queen.dlq_list_v2(p_queue, p_group, p_partition, p_from::timestamptz, p_to::timestamptz, '', p_limit, p_offset) d $$;
+    select string_agg(d.error, ' ') from queen.dlq_list_v2(p_queue, p_group, p_partition, p_from::timestamptz, p_to::timestamptz, '', p_limit, p_offset, p_cause => '') d $$;
 select is(pg_temp.list('', '', ''), 'unreadable because l22 l21 l12 l11', 'all, newest first');
 select is(pg_temp.list(null, null, null, null, null, 2, 2), 'l22 l21', 'a page');
 select is(pg_temp.list('l1', '', ''), 'l12 l11', 'a queue');
@@ -39,7 +39,7 @@ select is(pg_temp.list('', '', 'p1'), 'l21 l11', 'a partition of any queue');
 select is(pg_temp.list('l1', 'other', ''), null, 'another group');
 select is(pg_temp.list('', 'g', '', '2026-01-13', '2026-01-22'), 'l21 l12', 'a time range, inclusive');
 select is(pg_temp.list('', '', '', null, null, -1, -1), null, 'silly bounds');
-select is(pg_temp.rows($$select queue, partition, consumer_group, retry_count, convert_from(payload, 'UTF8'), created_at is not null from queen.dlq_list_v2('l2', '', 'p2', null, null, '', 5, 0)$$),
+select is(pg_temp.rows($$select queue, partition, consumer_group, retry_count, convert_from(payload, 'UTF8'), created_at is not null from queen.dlq_list_v2('l2', '', 'p2', null, null, '', 5, 0, p_cause => '')$$),
           '(l2,p2,g,0,"{""a"":1.0}",t)', 'columns');
 
 -- Ids that are minted here tell their time
@@ -53,7 +53,7 @@ select pg_temp.push('n', 'p' || i, '{a}') from generate_series(1, 3) i;
 select pg_temp.pop('n', 'w', 9, 2, 'g', null, 30);
 select pg_temp.pop('n', 'v', 9, 1, 'g', null, 30);
 create function pg_temp.renew(p_worker text, p_seconds int) returns text language sql as $$
-    select r.renewed || ' ' || coalesce(round(extract(epoch from r.expires_at - clock_timestamp()))::text, '-') from queen.log_renew_lease_v2(p_worker, p_seconds) r $$;
+    select r.renewed || ' ' || coalesce(round(extract(epoch from r.expires_at - clock_timestamp()))::text, '-') from queen.log_renew_lease_v2(p_worker, p_seconds, p_partition_ids => null) r $$;
 select is(pg_temp.renew('w', 100), '2 100', 'every row of the lease id');
 select is(pg_temp.renew('w', 10), '2 100', 'never shortens');
 select is(pg_temp.renew('w', -5), '2 100', 'at least a second');
@@ -81,9 +81,9 @@ insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, erro
 values (pg_temp.pid('q'), 'large', 1, convert_to(repeat('a', 25 << 20), 'UTF8'), 'large', now() - interval '1 s');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", payload, error, failed_at) -- copies are not compressed again
 select partition_id, 'large', i, payload, error, now() - i * interval '1 s' from queen.log_dlq, generate_series(2, 6) i where error = 'large';
-select throws_ok($$select * from queen.dlq_list_v2('', 'large', '', null, null, '', 100, 0)$$, '54000',
+select throws_ok($$select * from queen.dlq_list_v2('', 'large', '', null, null, '', 100, 0, p_cause => '')$$, '54000',
                  'limit: this page has 157286400 bytes of data, the most is 134217728: ask for fewer at a time', 'a page that is too large');
-select is((select count(*) from queen.dlq_list_v2('', 'large', '', null, null, '', 5, 0)), 5::bigint, 'fewer at a time');
+select is((select count(*) from queen.dlq_list_v2('', 'large', '', null, null, '', 5, 0, p_cause => '')), 5::bigint, 'fewer at a time');
 
 select * from finish();
 rollback;

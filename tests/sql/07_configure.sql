@@ -57,14 +57,14 @@ select matches(pg_temp.raises($$select (queen.configure_v2('edge', '{"options":{
 select is((select ttl from queen.queues where name = 'edge'), 3600, 'and nothing of the call is written');
 
 -- Deleting
-select is((queen.queue_delete_v2('never', null, null, null)).existed, false, 'an unknown queue');
+select is((queen.queue_delete_v2('never', null, null, null, p_force => false)).existed, false, 'an unknown queue');
 select pg_temp.push('d', x, '{a,b}') from unnest('{x,y}'::text[]) x;
 select pg_temp.push('kept', 'x', '{a}');
 select pg_temp.pop(q, 'w', 9, 9) from unnest('{d,kept}'::text[]) q;
 select pg_temp.file('d', 'w', 0, 'broken', 'g', 'x'), pg_temp.file('kept', 'w', 0, 'broken', 'g', 'x');
 create temp table ids as select id as part from queen.log_partitions where queue_id = (select id from queen.queues where name = 'd');
 select is((select count(*) from ids), 2::bigint, 'two partitions');
-select is((queen.queue_delete_v2('d', null, null, null)).existed, true, 'it existed');
+select is((queen.queue_delete_v2('d', null, null, null, p_force => false)).existed, true, 'it existed');
 select is((select array_agg(queen.log_deleted_purge_v1(1, 1)) from generate_series(1, 6)), '{2,1,2,1,0,0}', 'its messages go in small steps: a row a table here');
 select is((select string_agg(t || '=' || n, ' ') from (values
     ('queues', (select count(*) from queen.queues where name = 'd')), ('partitions', (select count(*) from queen.log_partitions join ids on part = id)),
@@ -73,7 +73,7 @@ select is((select string_agg(t || '=' || n, ' ') from (values
     'queues=0 partitions=0 segments=0 txns=0 consumers=0 dlq=0', 'nothing is left');
 select is(pg_temp.pop('kept', 'v', 1, 1, 'h'), 'x:a', 'other queues are not touched');
 select is((select count(*) from queen.log_dlq), 1::bigint, 'nor their dead letters');
-select is((queen.queue_delete_v2('d', null, null, null)).existed, false, 'gone');
+select is((queen.queue_delete_v2('d', null, null, null, p_force => false)).existed, false, 'gone');
 select is(pg_temp.push('d', 'x', '{a}'), 'queued 0', 'a new life');
 select is(pg_temp.pop('d', 'w'), 'x:a', 'starts over');
 

@@ -56,8 +56,8 @@ select pg_temp.cheap($$select queen.streams_ack_v1(pg_temp.pid('big', 'p1000'), 
 select pg_temp.cheap($$select left(pg_temp.pop('big', 'w4', 5, 1), 2)$$, 2000 * 4, 'a pop over 2000 pending partitions');
 select pg_temp.cheap($$select string_agg(partition || ':' || take, ' ') from queen.log_pop_serve_v1('{1,2}', array[pg_temp.pid('big', 'p1000'), pg_temp.pid('small')],
                                    '{g,g}', '{10,10}', '{0,0}', '{w5,w5}', '{f,f}', '{big,small}')$$, 40, 'a claim of named partitions');
-select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}', '{g}', 1000)$$, 20, 'what is ready in a small queue');
-select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_v1('{big}', '{g}', 1000)$$, 2000 * 4 + 10, 'what is ready of 2000 pending partitions');
+select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}', '{g}', 1000, p_after => null)$$, 20, 'what is ready in a small queue');
+select pg_temp.cheap($$select cardinality(ready)::text from queen.log_pop_ready_v1('{big}', '{g}', 1000, p_after => null)$$, 2000 * 4 + 10, 'what is ready of 2000 pending partitions');
 select pg_temp.cheap($$select count(*)::text from queen.log_segments_at_v1(array[pg_temp.pid('big', 'p7'), pg_temp.pid('small')], '{3,1}')$$, 10, 'reading segments');
 select pg_temp.cheap($$select count(blob)::text from queen.link_sources_v1(array[null, pg_temp.pid('small')], '{big,null}', '{p7,null}', '{3,1}')$$, 15,
                      'the sources of links');
@@ -77,7 +77,7 @@ from pg_temp.cost($$select count(*)::text from queen.log_txns_between_v1(pg_temp
 -- Statistics that know one queue only must not lead past the index of a queue's partitions.
 analyze queen.log_partitions, queen.log_consumers, queen.queues;
 select cmp_ok((pg_temp.cost($$select pg_temp.push('big', 'newer', '{z}')$$)).fetched, '<=', 30::bigint, 'after analyze: a push that makes a partition');
-select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}', '{g}', 1000)$$, 20, 'after analyze: what is ready in a small queue');
+select pg_temp.cheap($$select next_ms::text from queen.log_pop_ready_v1('{small}', '{g}', 1000, p_after => null)$$, 20, 'after analyze: what is ready in a small queue');
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1, 'g', 'p')$$, 40, 'after analyze: a pinned pop');
 select pg_temp.cheap($$select pg_temp.pop('small', 'w', 3, 1)$$, 60, 'after analyze: a pop');
 

@@ -30,9 +30,9 @@ create function pg_temp.tick() returns void language sql as $$
         queen.schedules_fire_v1('{1}', array[pg_temp.hash('t')], '{x}', array[d.queue], array[d.key], array[d.version],
                                 array[d.next_at], array[d.next_at + interval '1 s'], '{}') $$;
 create function pg_temp.drain() returns void language sql as $$
-    select from (select array_agg(id) from queen.outbox_read_v1()) as o (ids),
+    select from (select array_agg(id) from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20)) as o (ids),
         queen.outbox_store_v1('{q}', array[queen.job_partition_name_v1()], '{1}', array[pg_temp.hash('o')], '{-1}',
-                              '{x}', null, false, null, null, null, null, null, null, null, null, 0, o.ids, '{}') $$;
+                              '{x}', null, false, null, null, null, null, null, null, null, null, 0, o.ids, '{}', p_spread_to => null) $$;
 create function pg_temp.work(p_status text default 'completed', p_most int default 1) returns void
 language plpgsql as $$
 declare c_lease constant text := gen_random_uuid();

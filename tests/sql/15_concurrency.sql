@@ -51,7 +51,7 @@ update queen.queues set namespace = 'skipping' where name = 'skip';
 select pg_temp.do('c', 'begin') \g /dev/null
 select pg_temp.on('c', $$select pg_temp.pop('skip', 'w0', 1, 1, 'new')$$) \g /dev/null
 select is(pg_temp.pop('skip', 'w1', 1, 1, 'new'), 'wait 0', 'a first contact that is under way: look again while cursors are being made');
-select is((select retry_after_ms from queen.log_pop_discover_v1('skipping', '', 'new', 1, 1, 0, 'w1', false, 'all', '')), 0, 'so does a pop by namespace');
+select is((select retry_after_ms from queen.log_pop_discover_v1('skipping', '', 'new', 1, 1, 0, 'w1', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)), 0, 'so does a pop by namespace');
 select pg_temp.do('c', 'rollback') \g /dev/null
 select pg_temp.on('c', $$select pg_temp.pop('skip', 'w0', 1, 1, 'g', 'nothing-there')$$) \g /dev/null
 select pg_temp.do('c', 'begin') \g /dev/null
@@ -112,7 +112,7 @@ select is((select last_offset from queen.log_partitions where id = pg_temp.pid('
 
 -- Deletion against a push: the push does not fall into the void
 select pg_temp.do('c', 'begin') \g /dev/null
-select pg_temp.on('c', $$select (queen.queue_delete_v2('fresh', null, null, null)).existed::text$$) \g /dev/null
+select pg_temp.on('c', $$select (queen.queue_delete_v2('fresh', null, null, null, p_force => false)).existed::text$$) \g /dev/null
 select pg_temp.send('a', $$select pg_temp.push('fresh', 'p', '{x}')$$), pg_temp.send('b', $$select pg_temp.push('fresh', 'new', '{x}')$$) \g /dev/null
 select ok(pg_temp.blocked('a') and pg_temp.blocked('b'), 'both wait');
 select pg_temp.do('c', 'commit') \g /dev/null
@@ -159,7 +159,7 @@ select pg_temp.push('again', 'p', '{old}'), pg_temp.pop('again', 'w', 1, 1, 'gon
 select is(cursors::int, 1, 'the cursor is gone, the subscription stays') from pg_temp.delete_group('gone', 'again', false);
 select pg_temp.do('c', 'begin') \g /dev/null
 select is(pg_temp.on('c', $$select subscriptions::text from pg_temp.delete_group('gone', 'again', true)$$), '1', 'the subscription is deleted, not committed');
-select pg_temp.on('a', $$select next_ms::text from queen.log_pop_ready_v1('{again}', '{gone}', 1)$$) \g /dev/null
+select pg_temp.on('a', $$select next_ms::text from queen.log_pop_ready_v1('{again}', '{gone}', 1, p_after => null)$$) \g /dev/null
 select pg_temp.do('c', 'commit') \g /dev/null
 select is(pg_temp.pop('again', 'w', 1, 1, 'gone'), 'p:old', 'the next pop is a first contact');
 
@@ -206,5 +206,5 @@ select pg_temp.do('a', 'begin'), pg_temp.on('a', pg_temp.permit('renew', 'ending
 select is((select count(*) from queen.lock_permits_v1('queen-locks', 'ending', now())), 1::bigint, 'the permit expires during its renewal');
 
 select dblink_disconnect(n) from sessions \g /dev/null
-select (queen.queue_delete_v2(name, null, null, null)).existed from queen.queues \g /dev/null
+select (queen.queue_delete_v2(name, null, null, null, p_force => false)).existed from queen.queues \g /dev/null
 select * from finish();

@@ -114,7 +114,7 @@ declare
     v_ids bigint[];
     v_payloads text;
 begin
-    select array_agg(o.id), string_agg(o.payload, ' ') into v_ids, v_payloads from queen.outbox_read_v1() as o;
+    select array_agg(o.id), string_agg(o.payload, ' ') into v_ids, v_payloads from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20) as o;
     delete from queen.outbox o where o.id = any (v_ids);
     return v_payloads;
 end $$;

@@ -19,7 +19,7 @@ select is(pg_temp.recount('q'), 1, 'nor does the next');
 select pg_temp.do('a', 'commit');
 select is(pg_temp.bound('q'), 3, 'the bound has it after its commit');
 
-select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select queen.group_seek_v2('g', 'q', null, false, '2000-01-01')::text$$) \g /dev/null
+select pg_temp.do('a', 'begin'), pg_temp.on('a', $$select queen.group_seek_v2('g', 'q', null, false, '2000-01-01', p_ids => '', p_offset => null)::text$$) \g /dev/null
 select is(pg_temp.recount('q'), 3, 'the same goes for a seek');
 select pg_temp.do('a', 'commit');
 select is(pg_temp.bound('q'), 6, 'whose messages count after its commit');
@@ -91,7 +91,7 @@ select from queen.job_ack_v1(pg_temp.pid('walk.nack', :'jobs'), 'away', '', '{0}
 select pg_temp.holds('walk.nack', 3, 'or fails a job without a lease');
 
 select pg_temp.consume('walk.letter') \g /dev/null
-select queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('walk.letter'), 0, gen_random_uuid(), 'a', 'a', now(), 'broken', 'away', null) \g /dev/null
+select queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('walk.letter'), 0, gen_random_uuid(), 'a', 'a', now(), 'broken', 'away', null, p_ids => '') \g /dev/null
 select pg_temp.holds('walk.letter', 2, 'or gets a dead letter');
 
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 'walk.stream', '');
@@ -103,8 +103,8 @@ select queen.streams_ack_v1(pg_temp.pid('walk.stream'), 'away', 'claim', true, 1
 select pg_temp.holds('walk.stream', 2, 'or acks what a stream has claimed');
 
 select pg_temp.push('walk.clear', 'other', '{x}'), pg_temp.push('walk.clear', 'p', '{y}'), pg_temp.pop('walk.clear', 'w', 9, 9, p_auto => true, p_mode => 'all') \g /dev/null
-select queen.log_cursors_ensure_v1(array[pg_temp.pid('walk.clear')], '{away}'), queen.group_seek_v2('away', 'walk.clear', 'other', true, null) \g /dev/null
-select queen.queue_clear_v2('walk.clear', '', '', null, p_small => 0) \g /dev/null
+select queen.log_cursors_ensure_v1(array[pg_temp.pid('walk.clear')], '{away}'), queen.group_seek_v2('away', 'walk.clear', 'other', true, null, p_ids => '', p_offset => null) \g /dev/null
+select queen.queue_clear_v2('walk.clear', '', '', null, p_small => 0, p_counts => true) \g /dev/null
 select pg_temp.consume('walk.clear') \g /dev/null
 select queen.log_clear_v1(array[pg_temp.pid('walk.clear')], false, 100) \g /dev/null
 select pg_temp.holds('walk.clear', 3, 'or a large clear reaches its cursor after a seek');
@@ -123,11 +123,11 @@ begin
     when c_dice < 36 then perform pg_temp.pop(p_queue, 'w', 3, 2, c_group, p_mode => case c_group when 'g0' then 'all' else 'new' end);
     when c_dice < 52 then perform pg_temp.pop(p_queue, 'w', 99, 9, c_group, p_auto => true);
     when c_dice < 56 then perform pg_temp.expire(p_queue, c_group);
-    when c_dice < 63 then perform queen.group_seek_v2(c_group, p_queue, case when random() < 0.5 and not c_is_jobs then c_partition end, random() < 0.5, '1970-01-01Z');
+    when c_dice < 63 then perform queen.group_seek_v2(c_group, p_queue, case when random() < 0.5 and not c_is_jobs then c_partition end, random() < 0.5, '1970-01-01Z', p_ids => '', p_offset => null);
     when c_dice < 67 then perform queen.group_delete_v3(c_group, p_queue, random() < 0.7, true, 2); -- as from a large queue
     when c_dice < 71 then perform pg_temp.delete_group(c_group, p_queue, random() < 0.7);
     when c_dice < 75 then perform queen.log_retention_cut_v1(pg_temp.pid(p_queue, c_partition), 'infinity', null, 1);
-    when c_dice < 77 then perform queen.queue_clear_v2(p_queue, '', '', null, p_small => 3);
+    when c_dice < 77 then perform queen.queue_clear_v2(p_queue, '', '', null, p_small => 3, p_counts => true);
     when c_dice < 80 then perform queen.log_partitions_cleanup_v1(9, -1);
     when c_dice < 86 then
         perform queen.configure_v2('reader of ' || p_queue, jsonb_build_object('options', jsonb_build_object('from', case when random() < 0.5 then array[p_queue] end)),

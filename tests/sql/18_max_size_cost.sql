@@ -99,9 +99,9 @@ select pg_temp.pop('source.1000', 'w', 11, 11, p_auto => true), pg_temp.pop('sou
 select ok(pg_temp.known('source.1000'), 'room is noticed after that time');
 update queen.queue_sizes set shared_until = 'infinity';
 select pg_temp.is_flat('a push just below the limit', 'select pg_temp.known($1) is not null', 'source');
-select queen.queue_clear_v2('groups.250', '', '', null) \g /dev/null
+select queen.queue_clear_v2('groups.250', '', '', null, p_counts => true) \g /dev/null
 select ok(pg_temp.known('groups.250'), 'a clear makes room at once');
-select queen.group_seek_v2('g', 'absent.250', null, true, null) \g /dev/null
+select queen.group_seek_v2('g', 'absent.250', null, true, null, p_ids => '', p_offset => null) \g /dev/null
 select ok(pg_temp.known('absent.250'), 'so does a seek');
 
 select pg_temp.limit_to('absent.1000', 1200) \g /dev/null

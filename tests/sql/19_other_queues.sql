@@ -23,7 +23,7 @@ insert into calls (what, sql) values
     ('counts of a task', $$select c.running = 1 from queen.job_counts_v2((select id from pg_temp.task), 'g', null, true) as c$$),
     ('pause of a task', $$select queen.queue_get_v1('j', 1, 0) || queen.groups_list_v2('j', '', '', '', 10, 0, false) like '%"g"%'$$),
     ('clear of a task', $$select sum(p.jobs + s.changed) = 0 from pg_temp.task q, unnest('{held,scheduled,retrying,ready}'::text[]) as state,
-        queen.job_plan_v1(q.id, 'g', state, 'cancel') as p, queen.job_step_v1('cancel', q.id, 'g', state, null, null, null) as s$$),
+        queen.job_plan_v1(q.id, 'g', state, 'cancel', p_cause => '') as p, queen.job_step_v1('cancel', q.id, 'g', state, null, null, null) as s$$),
     ('ack of a job', $$select outcome = 'completed' from queen.log_jobs j,
         queen.job_ack_v1(j.partition_id, 'g', 'w', array[j."offset"], array[pg_temp.hash($2 || 'b')], '{completed}', null, null)$$);
 

@@ -10,7 +10,7 @@ create function pg_temp.set(p_op text, p_key text, p_minutes int) returns text l
 -- The minutes until the next timer, and until the pause must end.
 create function pg_temp.fire(p_limit int default 100) returns text language sql as $$
     select format('%s %s', ceil(f.next_us / 600e6) * 10, coalesce(ceil(f.prompt_us / 600e6) * 10, -1))
-    from queen.log_timers_fire_v2(p_limit, p_pace_ms => 3600000) as f where f.queue is null $$;
+    from queen.log_timers_fire_v2(p_limit, p_pace_ms => 3600000, p_ahead_ms => null) as f where f.queue is null $$;
 
 select pg_temp.set('push', 'a', 10), pg_temp.set('push', 'b', 20), pg_temp.set('push', 'c', 40), pg_temp.set('schedule', 'far', 70) \g /dev/null
 select is(pg_temp.fire(), '10 -1', 'delayed pushes may wait');

@@ -21,7 +21,7 @@ language sql as $$
 create function pg_temp.fire(p_limit int default 100) returns text
 language sql as $$
     select string_agg(coalesce(f.queue || '/' || f.partition || ':', 'all:') || f.fired, ' ' order by f.queue, f.partition)
-    from queen.log_timers_fire_v2(p_limit) f $$;
+    from queen.log_timers_fire_v2(p_limit, p_ahead_ms => null) f $$;
 
 -- schedule, reschedule, cancel
 select is(pg_temp.schedule('a', 60000), 'scheduled', 'a new timer');
@@ -40,9 +40,9 @@ select throws_matching($$ select * from queen.log_timers_apply_v1('{cancel}', '{
 
 -- fire
 select is(pg_temp.fire(), 'all:0', 'nothing is due');
-select is((select next_us from queen.log_timers_fire_v2(10)), null, 'nothing will be');
+select is((select next_us from queen.log_timers_fire_v2(10, p_ahead_ms => null)), null, 'nothing will be');
 select is(pg_temp.schedule('later', 60000), 'scheduled', 'one that is due later');
-select is((select fired = 0 and next_us between 59000000 and 60000000 from queen.log_timers_fire_v2(10)), true, 'says when');
+select is((select fired = 0 and next_us between 59000000 and 60000000 from queen.log_timers_fire_v2(10, p_ahead_ms => null)), true, 'says when');
 select is(pg_temp.schedule('b', -5000), 'scheduled', 'a negative delay');
 select is((select deliver_at <= clock_timestamp() and deliver_at > clock_timestamp() - interval '4 s' from queen.log_timers where timer_key = 'b'), true, 'is now');
 select is(pg_temp.schedule('a', 0), 'scheduled', 'due later than b');
@@ -54,7 +54,7 @@ select is((select hashes from queen.log_txns t join queen.log_partitions p on p.
 select is((select last_offset from queen.log_partitions where name = 'Default'), 1::bigint, 'offsets');
 select is((select string_agg(timer_key, ' ') from queen.log_timers), 'later', 'they are gone');
 select is(pg_temp.schedule('c' || i, -i), 'scheduled', 'c' || i) from generate_series(1, 3) i;
-select is((select next_us from queen.log_timers_fire_v2(2) f where queue is null), 0::bigint, 'more is due now');
+select is((select next_us from queen.log_timers_fire_v2(2, p_ahead_ms => null) f where queue is null), 0::bigint, 'more is due now');
 select is(pg_temp.fire(2), 'q/Default:1 all:1', 'the rest');
 
 -- no duplicates: every timer was promised
@@ -72,7 +72,7 @@ select throws_ok($$ select pg_temp.schedule('s', 0) $$, 'QS001', null, 'scheduli
 select is(pg_temp.cancel('later'), 'cancelled:later', 'cancels go on');
 update queen.system_state set value = '{"enabled":true}' where key = 'timers_schedule_enabled';
 select is(pg_temp.schedule('s', 0), 'scheduled', 'scheduling is on');
-select is((select fired = 0 and next_us is null from queen.log_timers_fire_v2(10)), true, 'firing is off');
+select is((select fired = 0 and next_us is null from queen.log_timers_fire_v2(10, p_ahead_ms => null)), true, 'firing is off');
 delete from queen.system_state;
 select is(pg_temp.fire(), 'q/Default:1 all:1', 'firing is on');
 
@@ -105,12 +105,12 @@ select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_
 select is((select count(*) from queen.log_timers_get_v1('q', 'zz')), 0::bigint, 'none');
 
 -- a queue's end
-select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'the queue is deleted');
+select is((queen.queue_delete_v2('q', null, null, null, p_force => false)).existed, true, 'the queue is deleted');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
 select is(pg_temp.schedule('n', 60000), 'scheduled', 'a timer of a queue that is not there');
-select is((queen.queue_delete_v2('q', null, null, null)).existed, true, 'which is deleted all the same');
+select is((queen.queue_delete_v2('q', null, null, null, p_force => false)).existed, true, 'which is deleted all the same');
 select is((select count(*) from queen.log_timers), 0::bigint, 'with its timers');
-select is((queen.queue_delete_v2('q', null, null, null)).existed, false, 'and is gone');
+select is((queen.queue_delete_v2('q', null, null, null, p_force => false)).existed, false, 'and is gone');
 select is(pg_temp.schedule('n', 0), 'scheduled', 'once more');
 select is(pg_temp.fire(), 'q/Default:1 all:1', 'the fire creates the queue');
 

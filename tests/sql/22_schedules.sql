@@ -39,7 +39,7 @@ call pg_temp.due();
 select put('k', '2') \g /dev/null
 select is(fire(), '0', 'a tick that was read before a PUT is not stored');
 select is(read(), 1::bigint, 'but stays due');
-select queen.schedule_delete_v1('q', 'k') \g /dev/null
+select queen.schedule_delete_v1('q', 'k', p_if_match => '', p_if_none_match => '') \g /dev/null
 select is(fire(), '0', 'a tick that was read before a DELETE is not stored');
 
 call pg_temp.due();
@@ -53,7 +53,7 @@ select is(read(), 0::bigint, 'and does not make it due again');
 
 call pg_temp.due();
 select pg_temp.do('a', 'begin'), pg_temp.on('a', 'select fire()') \g /dev/null
-select pg_temp.send('b', $$select (queen.queue_delete_v2('q', null, null, null)).existed::text$$);
+select pg_temp.send('b', $$select (queen.queue_delete_v2('q', null, null, null, p_force => false)).existed::text$$);
 select ok(pg_temp.blocked('b'), 'the deletion of a queue waits for a tick');
 select pg_temp.do('a', 'commit'), pg_temp.fetch('b') \g /dev/null
 select is((select count(*) from queen.schedules) + (select count(*) from queen.queues), 0::bigint, 'and leaves nothing');
@@ -112,7 +112,7 @@ select statement, pg_temp.cost(statement)
 from unnest(array['select read(), fire()', 'select queen.schedules_next_v1(1000, true)', $$select queen.schedules_summary_v1('q')$$,
                   $$select queen.schedules_defer_v1('{q}', '{1}', array[xmin::text::bigint], '{e}', '{f}', '{f}')
                     from queen.schedules where ctid = '(0,1)'$$, $$select put('999')$$,
-                  $$select queen.schedule_get_v1('q', 'none')$$, $$select queen.schedule_delete_v1('q', 'none')$$,
+                  $$select queen.schedule_get_v1('q', 'none')$$, $$select queen.schedule_delete_v1('q', 'none', p_if_match => '', p_if_none_match => '')$$,
                   $$select queen.schedules_page_v1('', 'q', '5', 100)$$, $$select queen.schedules_page_v1('other', '', '', 100)$$,
                   $$select set_config('queen.scope', gen_random_uuid()::text, true), queen.schedules_page_v1('', '', '', 100)$$]) as statement;
 -- The statistics stay those of a table with one row, as they are for a while after a bulk of PUTs.

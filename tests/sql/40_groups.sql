@@ -51,28 +51,28 @@ select is(json_array_length(queen.group_detail_v1('g', 1, 1)::json -> 'q' -> 'pa
 select is(queen.group_detail_v1('nobody', 10, 0), '{}', 'unknown');
 
 -- seek
-select is((queen.group_seek_v2('g', 'none', null, true, '')).cursors, 0::bigint, 'no such queue');
-select is((queen.group_seek_v2('g', 'q', 'none', true, '')).cursors, 0::bigint, 'no such partition');
+select is((queen.group_seek_v2('g', 'none', null, true, '', p_ids => '', p_offset => null)).cursors, 0::bigint, 'no such queue');
+select is((queen.group_seek_v2('g', 'q', 'none', true, '', p_ids => '', p_offset => null)).cursors, 0::bigint, 'no such partition');
 select is(pg_temp.pop('q', 'w2', 2, p_partition => 'p'), 'p:c', 'a lease');
 update queen.log_consumers set batch_retry_count = 2, handoff_from = 1 where partition_id = pg_temp.pid('q');
-select is((queen.group_seek_v2('g', 'q', 'p', false, '1970-01-01T00:00:00Z')).cursors, 1::bigint, 'one partition');
+select is((queen.group_seek_v2('g', 'q', 'p', false, '1970-01-01T00:00:00Z', p_ids => '', p_offset => null)).cursors, 1::bigint, 'one partition');
 select is(pg_temp.cursor('q'), 'committed -1', 'to the beginning, without lease, retries and attempts');
 select is((select handoff_from from queen.log_consumers where partition_id = pg_temp.pid('q')), null, 'nor a poison under way');
 select is(pg_temp.ack('q', 'w2', 'c:completed'), 'invalid or expired lease', 'the lease is gone');
-select is((queen.group_seek_v2('g', 'q', null, true, '')).cursors, 2::bigint, 'all partitions');
+select is((queen.group_seek_v2('g', 'q', null, true, '', p_ids => '', p_offset => null)).cursors, 2::bigint, 'all partitions');
 select is(pg_temp.cursor('q') || ', ' || pg_temp.cursor('q', p_partition => 'p2'), 'committed 2, committed 1', 'to the end');
-select is((queen.group_seek_v2('new', 'q', null, false, '2000-01-01')).cursors, 2::bigint, 'cursors are made');
+select is((queen.group_seek_v2('new', 'q', null, false, '2000-01-01', p_ids => '', p_offset => null)).cursors, 2::bigint, 'cursors are made');
 select is(pg_temp.cursor('q', 'new'), 'committed -1', 'and placed');
 select is((select count(*) from queen.consumer_groups_metadata where consumer_group = 'new'), 1::bigint, 'the seek has subscribed the group');
 select is(pg_temp.push('q', 'p', '{d}'), 'queued 3', 'a younger segment');
-select is((queen.group_seek_v2('g', 'q', 'p', false, (clock_timestamp() - interval '30 minutes')::text)).cursors, 1::bigint, 'between two segments');
+select is((queen.group_seek_v2('g', 'q', 'p', false, (clock_timestamp() - interval '30 minutes')::text, p_ids => '', p_offset => null)).cursors, 1::bigint, 'between two segments');
 select is(pg_temp.cursor('q'), 'committed 2', 'just before the younger');
-select is((queen.group_seek_v2('g', 'q', 'p', false, (clock_timestamp() + interval '1 minute')::text)).cursors, 1::bigint, 'after all');
+select is((queen.group_seek_v2('g', 'q', 'p', false, (clock_timestamp() + interval '1 minute')::text, p_ids => '', p_offset => null)).cursors, 1::bigint, 'after all');
 select is(pg_temp.cursor('q'), 'committed 3', 'is the end');
 update queen.log_partitions set log_start = 1 where id = pg_temp.pid('q');
-select is((queen.group_seek_v2('g', 'q', 'p', false, '1970-01-01')).cursors, 1::bigint, 'the beginning');
+select is((queen.group_seek_v2('g', 'q', 'p', false, '1970-01-01', p_ids => '', p_offset => null)).cursors, 1::bigint, 'the beginning');
 select is(pg_temp.cursor('q'), 'committed 0', 'is the retention watermark');
-select is(left(pg_temp.raises($$ select (queen.group_seek_v2('g', 'q', null, false, 'soon')).cursors $$), 15), '22007 timestamp', 'a bad time');
+select is(left(pg_temp.raises($$ select (queen.group_seek_v2('g', 'q', null, false, 'soon', p_ids => '', p_offset => null)).cursors $$), 15), '22007 timestamp', 'a bad time');
 select is((select total_consumed from queen.log_consumers where partition_id = pg_temp.pid('q') and consumer_group = 'g'), 0::bigint, 'what it consumed stays');
 
 -- subscription

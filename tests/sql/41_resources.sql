@@ -76,20 +76,20 @@ select is(concat_ws(' ', o ->> 'queues', o ->> 'partitions', o ->> 'namespaces',
 from (select queen.overview_v1()::json as o offset 0) t;
 
 -- clear
-select is((queen.queue_clear_v2('none', '', '', null)).cleared, null, 'no such queue');
-select is((queen.queue_clear_v2('q', 'none', '', null)).cleared, null, 'no such partition');
+select is((queen.queue_clear_v2('none', '', '', null, p_counts => true)).cleared, null, 'no such queue');
+select is((queen.queue_clear_v2('q', 'none', '', null, p_counts => true)).cleared, null, 'no such partition');
 select is(pg_temp.pop('q', 'w3', 1, p_partition => 'r'), 'r:x', 'a lease');
-select is((queen.queue_clear_v2('q', 'r', '', null)).cleared, 2::bigint, 'one partition');
+select is((queen.queue_clear_v2('q', 'r', '', null, p_counts => true)).cleared, 2::bigint, 'one partition');
 select is(pg_temp.cursor('q', p_partition => 'r'), 'committed 1', 'cursor at the end, lease gone');
 select is((select last_offset || ' ' || log_start || ' ' || coalesce(oldest_live_at::text, 'none') from queen.log_partitions where id = pg_temp.pid('q', 'r')), '1 2 none', 'nothing retained');
 select is((select count(*) from queen.log_segments where partition_id = pg_temp.pid('q', 'r')), 0::bigint, 'segments gone');
 select is(pg_temp.push('q', 'r', '{y,z}'), 'duplicate 0@1', 'a repeated push is still a duplicate');
 select is(pg_temp.push('q', 'r', '{z}'), 'queued 2', 'offsets go on');
 select is(pg_temp.pop('q', 'w4', p_partition => 'r'), 'r:z', 'and are delivered');
-select is((queen.queue_clear_v2('q', '', '', null)).cleared, 2::bigint, 'the rest');
+select is((queen.queue_clear_v2('q', '', '', null, p_counts => true)).cleared, 2::bigint, 'the rest');
 select is(pg_temp.totals('q'), '0 0 0 0 1', 'empty; dead letters stay');
 insert into queen.queues (name) values ('bare');
-select is((queen.queue_clear_v2('bare', '', '', null)).cleared, 0::bigint, 'a queue without partitions');
+select is((queen.queue_clear_v2('bare', '', '', null, p_counts => true)).cleared, 0::bigint, 'a queue without partitions');
 
 select * from finish();
 rollback;

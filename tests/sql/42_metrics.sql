@@ -6,7 +6,7 @@ select no_plan();
 
 -- counters
 create function pg_temp.roll(p_pushed bigint, p_acked bigint, p_rss bigint default 100) returns boolean language sql as $$
-    select queen.metrics_rollup_v1('h', '/run', array['push_messages', 'ack_items', 'push_requests'], array[p_pushed, p_acked, 0], array['rss_bytes'], array[p_rss]) $$;
+    select queen.metrics_rollup_v1('h', '/run', array['push_messages', 'ack_items', 'push_requests'], array[p_pushed, p_acked, 0], array['rss_bytes'], array[p_rss], p_queue_defaults => null) $$;
 create function pg_temp.series() returns text language sql as $$
     select string_agg(concat_ws(' ', m.host, m.counters, m.gauges), '; ' order by m.minute) from queen.metrics_minute m $$;
 select is(pg_temp.roll(10, 5), false, 'the first call sets the mark');
@@ -18,11 +18,11 @@ select is((select seconds between 60 and 70 and minute between clock_timestamp()
 update queen.metrics_minute set minute = date_trunc('minute', clock_timestamp() - interval '0.0005 s');
 select is(pg_temp.roll(30, 6, 300), true, 'again');
 select is(regexp_replace(pg_temp.series(), '; .*', '') ~ 'push_messages": (20|15)', true, 'in the same minute the differences add up');
-select is(queen.host_waits_v1(), false, 'one instance: there is no other host to tell');
+select is(queen.host_waits_v1(p_has_polls => true), false, 'one instance: there is no other host to tell');
 insert into queen.metrics_last (host, instance, counters, taken_at) values ('h2', '/run', '{}', clock_timestamp() - interval '4 minutes');
-select is(queen.host_waits_v1(), false, 'one that has not reported lately is gone');
+select is(queen.host_waits_v1(p_has_polls => true), false, 'one that has not reported lately is gone');
 update queen.metrics_last set taken_at = clock_timestamp();
-select is(queen.host_waits_v1(), true, 'two');
+select is(queen.host_waits_v1(p_has_polls => true), true, 'two');
 update queen.metrics_last set queue_defaults = '{"A": 1}' where host = 'h2';
 select is((select count(*)::int from queen.host_defaults_differing_v1(null)), 0, 'a host that reports no defaults differs from none');
 select is((select setting from queen.host_defaults_differing_v1('{"A": 2}')), 'A', 'the caller differs');

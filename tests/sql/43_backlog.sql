@@ -26,7 +26,7 @@ select is(pg_temp.backlog(2, 9), 'deep 50 1h, old 2 9h', 'the deepest and the ol
 select is(queen.metrics_backlog_v1(2, 9) - 'series', '{"total": 72, "omitted": 1}', 'the total includes omitted queues');
 select is(pg_temp.backlog(9, 1), 'deep 50 1h, middle 20 0h, old 2 0h', 'beyond the probes, counts stay exact and ages are lower bounds');
 
-select (queen.group_seek_v2(g, 'deep', null, true, null)).cursors from unnest('{done,slow}'::text[]) as g;
+select (queen.group_seek_v2(g, 'deep', null, true, null, p_ids => '', p_offset => null)).cursors from unnest('{done,slow}'::text[]) as g;
 update queen.log_consumers set committed = 9 where consumer_group = 'slow';
 select is(pg_temp.backlog(9, 9), 'deep done 0 0h, deep slow 40 0h, deep 40 0h, middle 20 2h, old 2 9h', 'a queue follows its slowest group');
 

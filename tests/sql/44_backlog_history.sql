@@ -25,7 +25,7 @@ select pg_temp.pop('busy', 'w', 2), pg_temp.measure(7);
 select pg_temp.ack('busy', 'w', 'a:completed b:completed'), pg_temp.measure(6);
 select pg_temp.measure(4);
 select pg_temp.push('busy', 'p', '{d,e,f}'), pg_temp.measure(3);
-select (queen.queue_clear_v2('busy', '', '', null)).cleared, pg_temp.measure(2);
+select (queen.queue_clear_v2('busy', '', '', null, p_counts => true)).cleared, pg_temp.measure(2);
 select pg_temp.push('busy', 'p', '{g}'), queen.queue_metrics_rollup_v1(0);
 select pg_temp.push('busy', 'p', '{h}'), queen.queue_metrics_rollup_v1(0);
 
@@ -44,7 +44,7 @@ select set_config('queen.scope', queen.tenant_default_v1() || '["still"]', true)
 select is(pg_temp.history(), pg_temp.history('still'), 'a queues claim');
 select set_config('queen.scope', '', true);
 
-select (queen.queue_delete_v2('busy', null, null, null)).existed;
+select (queen.queue_delete_v2('busy', null, null, null, p_force => false)).existed;
 select is(pg_temp.history(), pg_temp.history('still'), 'a deleted queue leaves the sum');
 select pg_temp.push('busy', 'p', '{a}'), queen.queue_metrics_rollup_v1(0);
 select is(pg_temp.history('busy'), '- 0/0 0/0 0/0 - 0/0 0/0 0/0', 'and a new one of its name does not inherit its history');
@@ -80,7 +80,7 @@ declare
     c_index constant regclass := 'queen.backlog_changes_pkey';
     c_before constant bigint := pg_stat_get_xact_tuples_returned(c_index);
 begin
-    perform queen.overview_activity_v1(5);
+    perform queen.overview_activity_v1(5, p_queue => '');
     return pg_stat_get_xact_tuples_returned(c_index) - c_before;
 end $$;
 create temp table recent as select pg_temp.changes_read() as rows;

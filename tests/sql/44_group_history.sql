@@ -56,7 +56,7 @@ select is(pg_temp.history('stopped', 'g', 1440), '2', 'an older period still cou
 select queen.group_activity_add_v1('{g,g,unknown,g}', '{busy,stopped,busy,unknown}', '{null,null,null,null}', '{0,0,0,0}');
 select queen.group_activity_add_v1('{g}', '{busy}', '{null}', '{3600000}');
 select is((select count(*) from queen.group_activity where popped_at >= now()), 2::bigint, 'only groups that exist have activity, and a late report does not turn it back');
-select pg_temp.delete_group('g', 'busy', true), queen.queue_delete_v2('stopped', null, null, null) \g /dev/null
+select pg_temp.delete_group('g', 'busy', true), queen.queue_delete_v2('stopped', null, null, null, p_force => false) \g /dev/null
 select pg_temp.measure();
 select is(array[(select count(*) from queen.group_lag_periods), (select count(*) from queen.group_activity)], '{0,0}', 'both go with their group or queue');
 

@@ -11,7 +11,7 @@ create function pg_temp.push_all(p_id text, p_partitions int) returns void langu
                 queen.log_push_multi_v1(a.q, a.p, a.n, a.h, a.v, a.b, null, false) $$;
 create function pg_temp.predicted(p_group text, p_metadata boolean) returns text language sql as $$
     select concat_ws(' ', g ->> 'skippedIfRemoved', g ->> 'redeliveredIfRemoved', g ->> 'removalExact')
-    from queen.why_queue_v1('big', '', '', 0, 0, p_metadata) as w, json_array_elements(w.entry::json -> 'groups') as g
+    from queen.why_queue_v1('big', '', '', 0, 0, p_metadata, p_by_cause => false, p_cause => '') as w, json_array_elements(w.entry::json -> 'groups') as g
     where g ->> 'name' = p_group $$;
 create function pg_temp.remove(p_group text, p_metadata boolean, p_small int default 250) returns text language sql as $$
     select skipped || ' ' || redelivered from queen.group_delete_v3(p_group, 'big', p_metadata, true, p_small) $$;
@@ -34,12 +34,12 @@ update queen.consumer_groups_metadata set subscription_timestamp = 'epoch', epoc
 select is(pg_temp.predicted('back', false), '0 630 true', 'an earlier subscription also moves the cursors that are not made');
 select is(pg_temp.remove('back', false), '0 630', 'also in the removal');
 
-select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch')::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
-select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z')::text, '(600,0,630)', 'and so does the seek');
-select is(queen.group_seek_preview_v1('unknown', 'big', '', 'epoch')::json ->> 'redelivered', '0', 'a new group has consumed nothing');
+select is(queen.group_seek_preview_v1('moved', 'big', '', 'epoch', p_offset => null)::json ->> 'redelivered', '630', 'the preview of a seek counts cursors that are not made');
+select is(queen.group_seek_v2('moved', 'big', null, false, '1970-01-01Z', p_ids => '', p_offset => null)::text, '(600,0,630)', 'and so does the seek');
+select is(queen.group_seek_preview_v1('unknown', 'big', '', 'epoch', p_offset => null)::json ->> 'redelivered', '0', 'a new group has consumed nothing');
 
 update queen.log_consumers set committed = 99 where consumer_group = 'moved' and partition_id = pg_temp.pid('big', 'p1');
-select is(queen.group_seek_v2('moved', 'big', 'p1', false, '1970-01-01Z')::text, '(1,0,2)', 'a position beyond the end redelivers only what is stored');
+select is(queen.group_seek_v2('moved', 'big', 'p1', false, '1970-01-01Z', p_ids => '', p_offset => null)::text, '(1,0,2)', 'a position beyond the end redelivers only what is stored');
 
 select * from finish();
 rollback;

@@ -9,7 +9,7 @@ create function pg_temp.fields(p_answer text, p_list text, variadic p_fields tex
     select coalesce(string_agg((select string_agg(e.value ->> f, ' ') from unnest(p_fields) as f), ', '), '')
     from json_array_elements(p_answer::json -> p_list) as e $$;
 create function pg_temp.findings() returns text language sql as $$
-    select pg_temp.fields(queen.attention_v1(50, 0), 'findings', 'state', 'queue', 'consumerGroup', 'count') $$;
+    select pg_temp.fields(queen.attention_v1(50, 0, p_by_cause => false), 'findings', 'state', 'queue', 'consumerGroup', 'count') $$;
 create function pg_temp.timer(p_queue text, p_key text, p_in interval default '1 day') returns void language sql as $$
     insert into queen.log_timers (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob, created_at, updated_at)
     values (p_queue, p_key, 'p', now() + p_in, now() + p_in, 't', gen_random_uuid(), 'h', 'b', now() - interval '1 day', now() - interval '1 day') $$;
@@ -38,7 +38,7 @@ insert into queen.system_state (key, value) values ('maintenance_mode', '{"enabl
 select is(pg_temp.findings(), 'push_maintenance, crash_loop loop g 3, full full 3, timers_overdue unborn 1, schedules_overdue unborn 1, '
           'slow_consumer slow g 3, lagging late g 3, paused paused 3, group_paused resting g 3, dead_letters dead 1',
           'each fault is found once, most urgent first');
-select is(pg_temp.fields(queen.attention_v1(1, 2), 'findings', 'state') || (queen.attention_v1(1, 2)::json ->> 'total'), 'full10', 'a page of them');
+select is(pg_temp.fields(queen.attention_v1(1, 2, p_by_cause => false), 'findings', 'state') || (queen.attention_v1(1, 2, p_by_cause => false)::json ->> 'total'), 'full10', 'a page of them');
 update queen.log_dlq set failed_at = now() - interval '61 minutes';
 select unalike(pg_temp.findings(), '%dead_letters%', 'old dead letters are no news');
 
@@ -61,8 +61,8 @@ update queen.log_consumers set lease_acquired_at = now() - interval '1 hour' whe
 select is(pg_temp.fields(queen.leases_list_v1('late', 9, 0), 'leases', 'consumerGroup', 'partition', 'messages'), 'h p 1, g p 2', 'leases, oldest first');
 select is(queen.leases_list_v1('loop', 9, 0)::json ->> 'total', '0', 'an expired one does not run');
 
-select queen.parked_add_v1('h', 1, '{late}', '{5}'), queen.parked_add_v1('h', 1, '{late,late}', '{1,1}'), queen.parked_add_v1('h', 2, '{late}', '{1}'),
-       queen.parked_add_v1('h', 3, '{late}', '{7}'), queen.parked_add_v1('h', 3, '{}', '{}'), queen.parked_add_v1('dead', 4, '{late}', '{9}') \g /dev/null
+select queen.parked_add_v1('h', 1, '{late}', '{5}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 1, '{late,late}', '{1,1}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 2, '{late}', '{1}', p_groups => null, p_by_labels => null),
+       queen.parked_add_v1('h', 3, '{late}', '{7}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 3, '{}', '{}', p_groups => null, p_by_labels => null), queen.parked_add_v1('dead', 4, '{late}', '{9}', p_groups => null, p_by_labels => null) \g /dev/null
 update queen.parked_minute set minute = minute - interval '2 minutes' where host = 'dead';
 select matches(pg_temp.fields(queen.queues_list_v2('late', '', 9, 0, true), 'queues', 'pushed', 'consumed', 'waitingPolls', 'leases', 'oldestLeaseSeconds'),
                '^3 0 3 2 36\d\d$', 'a queue has the last count of each living worker, and the age of its oldest lease');
@@ -83,7 +83,7 @@ declare
     v_after numeric;
 begin
     execute c_count into v_before;
-    perform queen.attention_v1(50, 0), queen.timers_list_v1('', '', '', '', 25), queen.timers_list_v1('', 'none', '', '', 25);
+    perform queen.attention_v1(50, 0, p_by_cause => false), queen.timers_list_v1('', '', '', '', 25), queen.timers_list_v1('', 'none', '', '', 25);
     execute c_count into v_after;
     return v_after - v_before;
 end $$;

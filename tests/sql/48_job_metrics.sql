@@ -32,7 +32,7 @@ declare
 begin
     for warm in 1 .. 2 loop
         execute c_count into v_before;
-        perform queen.metrics_jobs_v1(9), queen.attention_v1(9, 0);
+        perform queen.metrics_jobs_v1(9), queen.attention_v1(9, 0, p_by_cause => false);
     end loop;
     execute c_count into v_after;
     return v_after - v_before;
@@ -43,7 +43,7 @@ create function pg_temp.sample(p_series text) returns bigint language sql as $$
 create function pg_temp.hours(p_labels text) returns bigint language sql as $$
     select pg_temp.sample('queen_jobs_oldest_ready_age_seconds{' || p_labels || '}') / 3600 $$;
 create function pg_temp.failing() returns text language sql as $$
-    select jsonb_path_query_array(queen.attention_v1(9, 0)::jsonb, '$.findings[*] ? (@.state == "jobs_failing").count')::text $$;
+    select jsonb_path_query_array(queen.attention_v1(9, 0, p_by_cause => false)::jsonb, '$.findings[*] ? (@.state == "jobs_failing").count')::text $$;
 
 select pg_temp.make('q'), pg_temp.grow('q', 100) \g /dev/null
 select pg_temp.rows_read() as small \gset

@@ -31,14 +31,14 @@ insert into calls values
     ('the queue', $$select (queen.queue_get_v1(%L, 9, 0)::json #>> '{totals,pending}')::int - 100$$, 'open'),
     ('the list of queues', $$select (queen.queues_list_v2(%L, 'pending', 9, 0, true)::json #>> '{queues,0,messages,pending}')::int - 100$$, 'open'),
     ('the groups', $$select (queen.groups_list_v2(%L, '', '', '', 9, 0, false)::json #>> '{0,totalLag}')::int - 100$$, 'open'),
-    ('why', $$select ((entry::json ->> 'total')::int - 2) / 2 from queen.why_queue_v1(%L, '', '', 20, 0) where head is null$$, 'open'),
+    ('why', $$select ((entry::json ->> 'total')::int - 2) / 2 from queen.why_queue_v1(%L, '', '', 20, 0, p_metadata => true, p_by_cause => false, p_cause => '') where head is null$$, 'open'),
     ('maxSize', $$select pending - 100 from queen.queue_room_look_v1(array[%L], '{2000000}', '{0}', '{}', '{}')$$, 'open'),
-    ('a dry run of a seek', $$select (queen.group_seek_preview_v1('g', %L, '', null)::json ->> 'skipped')::int - 100$$, 'open'),
+    ('a dry run of a seek', $$select (queen.group_seek_preview_v1('g', %L, '', null, p_offset => null)::json ->> 'skipped')::int - 100$$, 'open'),
     ('the leases', $$select queen.leases_list_v1(%L, 9, 0)::json ->> 'total'$$, '0'),
     ('a page of timers', $$select count(blob) from queen.log_timers_page_v2(%L, '', 20)$$, '20'),
     ('a job', $$select status from queen.message_detail_v1(queen.job_id_v1(pg_temp.jobs(%L), 7), 'hash', null)$$, 'retrying');
 insert into calls
-select 'messages that are ' || s, format($$select count(*) filter (where status = %L) from queen.messages_list_v1(%%L, '', '', '', %1$L, null, null, 20, 0)$$, s),
+select 'messages that are ' || s, format($$select count(*) filter (where status = %L) from queen.messages_list_v1(%%L, '', '', '', %1$L, null, null, 20, 0, p_to_offset => null)$$, s),
        case when s = 'processing' then '0' else '20' end
 from unnest('{pending,processing,retrying,completed,cancelled}'::text[]) as s;
 
@@ -84,16 +84,16 @@ where g.consumer_group = 'g' or n = 2901;
 select is(pg_temp.rows($$select consumer_group, lag, unread, head from queen.cursor_lag_v1(pg_temp.jobs('base')) order by 1$$),
           '(g,197,97,2903) (h,199,99,2900)', 'a job that is cancelled ahead of the cursor is not pending');
 select is((select pending from queen.partition_load_v2(pg_temp.jobs('base'))), 199::bigint, 'in the queue, once every group has cancelled it');
-select is(pg_temp.rows($$select "offset" from queen.messages_list_v1('base', '', '', '', 'cancelled', null, null, 2, 0)$$), '(2901) (2890)',
+select is(pg_temp.rows($$select "offset" from queen.messages_list_v1('base', '', '', '', 'cancelled', null, null, 2, 0, p_to_offset => null)$$), '(2901) (2890)',
           'and only then its status is cancelled');
-select is(queen.group_seek_preview_v1('g', 'base', '', null)::json ->> 'skipped', '197', 'a seek does not count it as skipped');
+select is(queen.group_seek_preview_v1('g', 'base', '', null, p_offset => null)::json ->> 'skipped', '197', 'a seek does not count it as skipped');
 select is(pg_temp.rows($$select g.consumer_group, h.messages from queen.why_holds_back_v1(pg_temp.jobs('base')) as h
                          join queen.log_groups g on g.id = h.group_id where h.messages > 0$$), '(h,2)', 'the other group holds it back');
 
 \o /dev/null
 select pg_temp.configure('unread', '{"profile": "jobs"}'), pg_temp.push('unread', queen.job_partition_name_v1(), '{a,b}');
 select pg_temp.hurry(), pg_temp.upkeep();
-select queen.job_cancel_v1(queen.job_group_v1(q.id, null), pg_temp.jobs('unread'), '{0}') from queen.queues q where q.name = 'unread';
+select queen.job_cancel_v1(queen.job_group_v1(q.id, null), pg_temp.jobs('unread'), '{0}', p_state => null) from queen.queues q where q.name = 'unread';
 select pg_temp.upkeep();
 \o
 select is((select (queen.queue_depth_v1(q.name, '', 9, 0)::json ->> 'pending') || ' ' || (s.value ->> 2)

@@ -29,7 +29,7 @@ declare
 begin
     for warm in 1 .. 2 loop
         execute c_count into v_before;
-        perform from queen.jobs_overview_v1('', 25);
+        perform from queen.jobs_overview_v1('', 25, p_search => '', p_sort => '', p_running_offset => 0, p_errors_offset => 0, p_queues_offset => 0);
     end loop;
     execute c_count into rows, buffers;
     rows := rows - v_before.rows;
@@ -37,7 +37,7 @@ begin
 end $$;
 create function pg_temp.shown(p_list int, variadic p_fields text[]) returns text language sql as $$
     select string_agg((select string_agg(o.entry::jsonb ->> f, ' ') from unnest(p_fields) as f), ', ' order by o.entry::jsonb ->> p_fields[1])
-    from queen.jobs_overview_v1('q', 25) as o where o.list = p_list $$;
+    from queen.jobs_overview_v1('q', 25, p_search => '', p_sort => '', p_running_offset => 0, p_errors_offset => 0, p_queues_offset => 0) as o where o.list = p_list $$;
 
 -- The other queue has a backlog of jobs that were never delivered, also in named partitions.
 create function pg_temp.wait(p_from int, p_to int) returns void language sql as $$
@@ -61,7 +61,7 @@ select ok(c.rows < 1.1 * :small_rows and c.buffers < 1.5 * :small_buffers, forma
 select is(pg_temp.shown(0, 'runningTotal', 'runningSampled', 'errorsSampled', 'sampleSize'), '3 false true 200', 'the running jobs are exact, and the errors a sample');
 select is(pg_temp.shown(2, 'cause', 'dead', 'atLeast'),
           'due 0 ["retrying", "dead"], order <*> is dead 201 ["retrying", "dead"], waiting 0 ["retrying", "dead"]', 'which has each kind of failure');
-select is(o.entry::json ->> 'runningSampled', 'true', 'named partitions are a sample too') from queen.jobs_overview_v1('ready', 1) as o;
+select is(o.entry::json ->> 'runningSampled', 'true', 'named partitions are a sample too') from queen.jobs_overview_v1('ready', 1, p_search => '', p_sort => '', p_running_offset => 0, p_errors_offset => 0, p_queues_offset => 0) as o;
 
 update queen.log_jobs set failures = 0 where "offset" < (select max("offset") - 10 from queen.log_jobs);
 select matches(pg_temp.shown(2, 'cause'), '^due, .*, waiting$', 'postponed jobs do not hide the latest failures');

@@ -30,7 +30,7 @@ select is(array[min(id::int), max(id::int)], '{0,4999}', 'the worker that was se
 from queen.workers;
 
 begin;
-select queen.worker_beat_v2('other', 'test', 'h', 'working', 1, 1, 1, '{a}', '{a}', '{}', 'bob') \g /dev/null
+select queen.worker_beat_v2('other', 'test', 'h', 'working', 1, 1, 1, '{a}', '{a}', '{}', 'bob', p_stuck => '{}') \g /dev/null
 update queen.workers set seen_at = now() - interval '3 hours' where id = 'other';
 select pg_temp.beat('next', '{a}') \g /dev/null
 select count(*) as kept from queen.workers where id in ('other', 'next') \gset

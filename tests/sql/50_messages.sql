@@ -6,7 +6,7 @@ select no_plan();
 create function pg_temp.list(p_queue text, p_status text default '', p_limit int default 100, p_offset int default 0,
                              p_from timestamptz default null, p_to timestamptz default null) returns text language sql as $$
     select coalesce(string_agg(m.partition || m."offset" || ':' || m.status, ' ' order by m.n), 'none')
-    from queen.messages_list_v1(p_queue, '', '', '', p_status, p_from, p_to, p_limit, p_offset)
+    from queen.messages_list_v1(p_queue, '', '', '', p_status, p_from, p_to, p_limit, p_offset, p_to_offset => null)
          with ordinality as m (partition_id, partition, queue, namespace, task, priority, base_offset, "offset", created_at, status,
                                consumed_by, total_groups, lease_expires_at, blob, n) $$;
 
@@ -38,7 +38,7 @@ select is(pg_temp.list('q', '', 2, 1), 'p3:pending p2:completed', 'a page');
 select is(pg_temp.list('q', '', 0), 'none', 'an empty page');
 select is(pg_temp.list('q', '', 10, 5), 'none', 'a page past the end');
 select is((select string_agg(coalesce(convert_from(m.blob, 'UTF8'), '-'), ' ' order by n)
-           from queen.messages_list_v1('q', '', '', '', '', null, null, 4, 0) with ordinality
+           from queen.messages_list_v1('q', '', '', '', '', null, null, 4, 0, p_to_offset => null) with ordinality
                 as m (a, b, c, d, e, f, g, h, i, j, k, l, o, blob, n)), 'c,d,e - - a,b', 'each segment comes once');
 
 -- Several partitions, windows
@@ -74,7 +74,7 @@ select is(pg_temp.rows(format('select base_offset from queen.message_scan_v1(%L,
 
 -- Dead-lettering by request
 create function pg_temp.bury(p_queue text, p_off bigint, p_id uuid default gen_random_uuid()) returns text language sql as $$
-    select coalesce((queen.message_dead_letter_v3(p_id, pg_temp.pid(p_queue), p_off, gen_random_uuid(), 't', '1', now(), 'why', '__QUEUE_MODE__', null)).refusal, 'filed') $$;
+    select coalesce((queen.message_dead_letter_v3(p_id, pg_temp.pid(p_queue), p_off, gen_random_uuid(), 't', '1', now(), 'why', '__QUEUE_MODE__', null, p_ids => '')).refusal, 'filed') $$;
 select pg_temp.push('n', 'p', '{a,b,c}');
 select matches(pg_temp.bury('n', 1), '^another message is next', 'nobody has consumed: not the first');
 select is((select count(*) from queen.log_consumers where partition_id = pg_temp.pid('n')), 0::bigint, 'a refusal makes no cursor');
@@ -119,10 +119,10 @@ select is((select count(*) from queen.dlq_read_v2(null, pg_temp.pid('w', 'a'), '
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't'), 0::bigint, 'nothing to delete');
 select is(queen.message_delete_v1(pg_temp.pid('w', 'a'), 't\\0'::bytea), 2::bigint, 'every group''s is deleted');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", error) select pg_temp.pid('w', p), g, i, 'x' from generate_series(1, 3) i, unnest('{a,b}'::text[]) p, unnest('{g,h}'::text[]) g;
-select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4), 4::bigint, 'a step of a purge');
-select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4), 2::bigint, 'its last step');
-select is(queen.dlq_purge_v2('w', '', '', null, null, '', 100), 6::bigint, 'every group');
-select is(queen.dlq_purge_v2('nobody', '', '', null, null, '', 100), 0::bigint, 'an unknown queue');
+select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4, p_cause => ''), 4::bigint, 'a step of a purge');
+select is(queen.dlq_purge_v2('w', 'g', '', null, null, '', 4, p_cause => ''), 2::bigint, 'its last step');
+select is(queen.dlq_purge_v2('w', '', '', null, null, '', 100, p_cause => ''), 6::bigint, 'every group');
+select is(queen.dlq_purge_v2('nobody', '', '', null, null, '', 100, p_cause => ''), 0::bigint, 'an unknown queue');
 select cmp_ok((select count(*) from queen.log_dlq where partition_id = pg_temp.pid('q')), '>', 0::bigint, 'another queue keeps its own');
 
 -- Traces

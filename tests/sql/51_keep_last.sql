@@ -33,7 +33,7 @@ create function pg_temp.is_spared(p_queue text) returns boolean language sql as 
     select exists (select from queen.log_spared where partition_id = pg_temp.pid(p_queue)) $$;
 create function pg_temp.why(p_queue text, p_field text) returns text language sql as $$
     select string_agg(g ->> p_field, ' ' order by g ->> 'name')
-    from (select entry from queen.why_queue_v1(p_queue, '', '', 10, 0) limit 1) as summary, json_array_elements(entry::json -> 'groups') as g $$;
+    from (select entry from queen.why_queue_v1(p_queue, '', '', 10, 0, p_metadata => true, p_by_cause => false, p_cause => '') limit 1) as summary, json_array_elements(entry::json -> 'groups') as g $$;
 
 \o /dev/null
 select pg_temp.fill('age', '{"retentionEnabled": true, "retentionSeconds": 60, "retentionKeepLast": 2}');
@@ -77,7 +77,7 @@ select pg_temp.configure('wait', '{"retentionKeepLast": null}') \g /dev/null
 select pg_temp.kept('wait') is null as all_freed \gset
 rollback to spared;
 select ok(:'all_freed', 'a removed one frees all');
-select queen.queue_clear_v2('wait', '', '', null) \g /dev/null
+select queen.queue_clear_v2('wait', '', '', null, p_counts => true) \g /dev/null
 select is(concat(pg_temp.kept('wait'), pg_temp.is_spared('wait')), 'f', 'a clear removes spared messages');
 select pg_temp.push('wait', 'p', '{x}'), pg_temp.push('wait', 'p', '{y}'), pg_temp.age('wait', 'p', '1 hour') \g /dev/null
 select is(pg_temp.kept('wait'), 'y', 'and retention finds the next ones');

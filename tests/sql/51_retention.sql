@@ -93,7 +93,7 @@ select is((select count(*) from queen.log_txns t where not exists (select from q
 select is(pg_temp.push('idle', 'p', '{x}'), 'queued 0', 'the name is born anew, from offset 0');
 select pg_temp.configure('history', '{"profile": "jobs"}'), pg_temp.push('history', '__QUEEN_JOBS__', '{a}'), pg_temp.pop('history', 'w') \gset
 select count(*) from queen.job_ack_v1(pg_temp.pid('history', '__QUEEN_JOBS__'), 'g', 'w', '{0}', null, '{completed}', null, null) \gset
-select queen.queue_clear_v2('history', '', '', null), queen.log_partitions_cleanup_v1(999, -1) \gset
+select queen.queue_clear_v2('history', '', '', null, p_counts => true), queen.log_partitions_cleanup_v1(999, -1) \gset
 select isnt(pg_temp.pid('history', '__QUEEN_JOBS__'), null, 'a job partition outlasts its history, which new jobs would inherit');
 select is(array[queen.job_attempts_purge_v1(9), queen.log_partitions_cleanup_v1(999, -1)], '{1,1}', 'then it goes');
 

@@ -27,7 +27,7 @@ from queen.sqs_delete_late_v1('kept.fifo', array[pg_temp.pid('kept.fifo')], '{0}
 select matches(pg_temp.cursor('kept.fifo', '__QUEUE_MODE__'), 'leased to 1 by x', 'and leaves the next one in flight');
 select matches(pg_temp.next('part.fifo', 'x'), '^wait', 'a lease with a message left stays');
 
-select queen.queue_clear_v2('cleared.fifo', '', '', null);
+select queen.queue_clear_v2('cleared.fifo', '', '', null, p_counts => true);
 select pg_temp.push('cleared.fifo', 'p', '{c}');
 select is(pg_temp.next('cleared.fifo', 'x'), 'p:c', 'a clear frees the group');
 

@@ -5,7 +5,7 @@ select no_plan();
 
 select queen.log_provision_v1('{q}', '{p}') \g /dev/null
 update queen.log_partitions set last_offset = 100000, log_start = 100000;
-select (queen.group_seek_v2(g, 'q', 'p', true, null)).cursors from unnest('{a,b}'::text[]) as g;
+select (queen.group_seek_v2(g, 'q', 'p', true, null, p_ids => '', p_offset => null)).cursors from unnest('{a,b}'::text[]) as g;
 
 -- Copies at these offsets, each of which failed in both groups.
 create function pg_temp.fail(p_from int, p_to int) returns void language sql as $$
@@ -32,7 +32,7 @@ create function pg_temp.replay(p_offset int) returns setof text language sql as 
         ('a step', 'a' || p_offset + 1, 200, $q$select queen.dlq_step_v1('{%1$s}', 0, '{%1$s}', null, array[pg_temp.pid('q')], '{1}',
                                                                               array[pg_temp.hash(%1$L)], array['\x01'::bytea])$q$),
         ('a plan, which counts all matches', '', 2000 + 2 * (select count(*) from queen.log_dlq),
-         $q$select queen.dlq_replay_plan_v2('q', '', '', null, null, '', 100)$q$)) as t (what, letter, most, statement) $$;
+         $q$select queen.dlq_replay_plan_v2('q', '', '', null, null, '', 100, p_cause => '', p_start_at => null, p_each => false)$q$)) as t (what, letter, most, statement) $$;
 
 select pg_temp.fail(50001, 50010) \g /dev/null
 select pg_temp.replay(50001);

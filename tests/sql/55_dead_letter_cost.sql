@@ -26,7 +26,7 @@ select queen.trace_add_v1(gen_random_uuid(), pg_temp.pid('q'), 't', 'g', 'e', '1
 
 create temp table calls (what text, statement text, answer bigint, scope text default '');
 insert into calls
-select 'a page ' || f.what, format('select count(*) from queen.dlq_list_v2(%s, 50, 0)', f.filter), f.answer, f.scope
+select 'a page ' || f.what, format('select count(*) from queen.dlq_list_v2(%s, 50, 0, p_cause => '''')', f.filter), f.answer, f.scope
 from (values
     ('of all', $$'', '', '', null, null, ''$$, 50, ''),
     ('of a large queue', $$'q', '', '', null, null, ''$$, 50, ''),
@@ -43,10 +43,10 @@ from (values
     ('of a reason between two times', $$'q', '', '', to_timestamp(1101), to_timestamp(1110), 'common'$$, 10, ''),
     ('of a tenant whose neighbour has many', $$'', '', '', null, null, ''$$, 50, pg_temp.tenant())) as f (what, filter, answer, scope);
 insert into calls values
-    ('the count of a rare reason', $$select queen.dlq_count_v1('q', '', '', null, null, 'rare')$$, 60),
-    ('the reasons of a small queue', $$select queen.dlq_reasons_v1('small', '', '', null, null, '', 50, 0)::json ->> 'deadLetters'$$, 60),
-    ('a step of a purge', $$select queen.dlq_purge_v2('q', '', '', null, null, '', 50)$$, 50),
-    ('a purge by reason', $$select queen.dlq_purge_v2('q', '', '', null, null, 'rare', 100)$$, 60),
+    ('the count of a rare reason', $$select queen.dlq_count_v1('q', '', '', null, null, 'rare', p_cause => '')$$, 60),
+    ('the reasons of a small queue', $$select queen.dlq_reasons_v1('small', '', '', null, null, '', 50, 0, p_cause => '', p_by_cause => false)::json ->> 'deadLetters'$$, 60),
+    ('a step of a purge', $$select queen.dlq_purge_v2('q', '', '', null, null, '', 50, p_cause => '')$$, 50),
+    ('a purge by reason', $$select queen.dlq_purge_v2('q', '', '', null, null, 'rare', 100, p_cause => '')$$, 60),
     ('a step of a replay',
      format($$select queen.dlq_step_v1(a.ids, 0, a.ids, null, array[%L::uuid], '{50}', array[repeat('h', 800)::bytea], array['\x01'::bytea])::int
               from (select array_agg(md5('qp' || n)::uuid) as ids from generate_series(1001, 1050) as n) as a$$, pg_temp.pid('q')), 1),
@@ -57,8 +57,8 @@ insert into calls values
     ('traces by name', $$select count(id) from queen.traces_by_name_v1('name', 50, 0)$$, 50);
 
 insert into calls values
-    ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, ''))$$, 1),
-    ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50)$$, 50);
+    ('the count of a queue', $$select sign(queen.dlq_count_v1('q', '', '', null, null, '', p_cause => ''))$$, 1),
+    ('the plan of a replay', $$select count(id) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, p_cause => '', p_start_at => null, p_each => false)$$, 50);
 
 create function pg_temp.buffers() returns numeric language sql as $$
     select sum(pg_stat_get_xact_blocks_fetched(c.oid)) from pg_class c where c.relnamespace = 'queen'::regnamespace $$;
@@ -89,7 +89,7 @@ declare
     v_after numeric;
 begin
     execute c_count into v_before;
-    perform queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || p_offset)::uuid);
+    perform queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || p_offset)::uuid, p_each => false);
     execute c_count into v_after;
     return v_after - v_before;
 end $$;
@@ -106,7 +106,7 @@ select queen.log_sweep_v1(500, 20); -- raises the floor
 select pg_temp.flat('without statistics');
 select cmp_ok(pg_temp.rows_by_cause(), '<', 1.5 * :by_cause, 'the first step of a replay by cause reads no more rows');
 select cmp_ok(pg_temp.rows_by_cause(:many), '<', 1.5 * :by_cause, 'nor does a late one');
-select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || :many)::uuid)),
+select is((select min(convert_from(transaction_id, 'utf8')) from queen.dlq_replay_plan_v2('q', '', '', null, null, '', 50, 'common', md5('qp' || :many)::uuid, p_each => false)),
           't' || :many, 'which starts at the given dead letter');
 analyze queen.log_dlq, queen.log_partitions, queen.queues, queen.message_traces, queen.message_trace_names;
 select pg_temp.flat('with fresh statistics');
@@ -133,12 +133,12 @@ select pg_temp.mislead('none') \g /dev/null
 select pg_temp.flat('with statistics of an emptied table');
 
 delete from queen.queues where name = 'small';
-select is((select count(*) from queen.dlq_list_v2('', '', '', null, to_timestamp(60), 'common', 50, 0))
-          + queen.dlq_count_v1('', '', '', null, to_timestamp(60), 'common')
+select is((select count(*) from queen.dlq_list_v2('', '', '', null, to_timestamp(60), 'common', 50, 0, p_cause => ''))
+          + queen.dlq_count_v1('', '', '', null, to_timestamp(60), 'common', p_cause => '')
           + (select count(*) from queen.dlq_read_v2(md5('smallp1')::uuid, null, null)), 0::bigint,
           'dead letters that outlast their queue are invisible');
-select is(queen.dlq_count_v1('q', '', '', null, to_timestamp(1010), ''), 70::bigint, 'a count up to a time includes that time');
-select is(pg_temp.rows($$select replayable, unreadable from queen.dlq_replay_plan_v2('q', '', '', null, to_timestamp(1010), '', 0)$$),
+select is(queen.dlq_count_v1('q', '', '', null, to_timestamp(1010), '', p_cause => ''), 70::bigint, 'a count up to a time includes that time');
+select is(pg_temp.rows($$select replayable, unreadable from queen.dlq_replay_plan_v2('q', '', '', null, to_timestamp(1010), '', 0, p_cause => '', p_start_at => null, p_each => false)$$),
           '(69,1)', 'a replay counts those without a payload apart');
 
 select * from finish();

@@ -35,7 +35,7 @@ create function pg_temp.grow(p_from int, p_to int) returns void language sql as 
 create temp table calls (what text, statement text, answer bigint, scope text);
 insert into calls
 select 'a step ' || c.what,
-       format($$select count(base_offset) from queen.search_step_v1(%L, %L, null, null, now(), 106, pg_temp.first(), '', 1, null, %L, %s)$$,
+       format($$select count(base_offset) from queen.search_step_v1(%L, %L, null, null, now(), 106, pg_temp.first(), '', 1, null, %L, %s, p_replays => false)$$,
               c.queue, c.partition, c.hash, c.bytes), c.answer, c.scope
 from (values ('through segments', 'long', '', null, 1000000, 100, ''),
              ('that its bytes end', 'long', '', null, 1, 1, ''),
@@ -53,8 +53,8 @@ select 'a count ' || c.what,
 from (values ('of segments', 'long', 0, ''), ('of partitions', 'wide', 1, ''), ('of foreign queues', '', 1, pg_temp.tenant()))
      as c (what, queue, answer, scope);
 insert into calls values
-    ('the groups of a hit', format('select json_array_length(groups::json) from queen.search_groups_v1(%L, 5, now(), 50)', pg_temp.pid('long')), 50, ''),
-    ('the dead letters of a hit', format('select json_array_length(groups::json) from queen.search_groups_v1(%L, 5, now(), 50)', pg_temp.pid('dead')), 1, '');
+    ('the groups of a hit', format('select json_array_length(groups::json) from queen.search_groups_v1(%L, 5, now(), 50, p_scheduled => false)', pg_temp.pid('long')), 50, ''),
+    ('the dead letters of a hit', format('select json_array_length(groups::json) from queen.search_groups_v1(%L, 5, now(), 50, p_scheduled => false)', pg_temp.pid('dead')), 1, '');
 
 create function pg_temp.fetched() returns numeric language sql as $$
     select sum(pg_stat_get_xact_tuples_returned(c.oid)) from pg_class c where c.relnamespace = 'queen'::regnamespace $$;
@@ -85,7 +85,7 @@ analyze;
 select pg_temp.flat('with statistics');
 
 select is((select string_agg(coalesce(base_offset::text, 'end') || ' after ' || passed, ', ')
-           from queen.search_step_v1('long', '', null, null, now(), 5000, pg_temp.first(), '', 0, null, pg_temp.hash('7'), 1000000)),
+           from queen.search_step_v1('long', '', null, null, now(), 5000, pg_temp.first(), '', 0, null, pg_temp.hash('7'), 1000000, p_replays => false)),
           '7 after 2992, end after 7', 'hashes leave only the segment that has the id');
 
 -- The messages of all steps, as 'a3 a2'.
@@ -97,7 +97,7 @@ begin
     select 0 as round, pg_temp.first() as queue_id, '' as partition, null::bigint as below into v_row;
     for i in 1 .. 100 loop
         for v_row in select * from queen.search_step_v1('mixed', '', null, null, now(), p_rows, v_row.queue_id, v_row.partition,
-                                                        v_row.round, v_row.below, null, p_bytes) loop
+                                                        v_row.round, v_row.below, null, p_bytes, p_replays => false) loop
             v_found := concat_ws(' ', v_found, v_row.partition || v_row.base_offset);
         end loop;
         if v_row.round = 2 then

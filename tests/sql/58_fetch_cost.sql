@@ -12,7 +12,7 @@ set local track_functions = 'all';
 
 select is(count(*), 1024::bigint, 'each entry gets its bounds')
 from queen.fetch_v1(array_fill('q'::text, '{1024}'), array(select 'p' || n from generate_series(1001, 2024) as n),
-                    array_fill(1::bigint, '{1024}'), array_fill(999::bigint, '{1024}'), 999, 9)
+                    array_fill(1::bigint, '{1024}'), array_fill(999::bigint, '{1024}'), 999, 9, p_partition_ids => null, p_limits => null, p_lasts => null, p_previous_ts => null)
 where high = 1 and error is null;
 
 select cmp_ok(by_name - :before_by_name, '<=', 1024::bigint, 'lookups of the queue') from lookups;

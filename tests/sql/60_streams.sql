@@ -41,7 +41,7 @@ begin
     for r in select * from queen.streams_cycle_v1(p_request, p_retry, p_query, p_partition, p_group, v_types, v_keys, v_values, v_ends,
                  v_queues, v_partitions, v_counts, v_hashes, array_fill(-1::bigint, array[cardinality(v_queues)]), v_blobs,
                  array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(null::uuid, array[cardinality(v_queues)]),
-                 p_ok, p_lease, p_count, p_release)
+                 p_ok, p_lease, p_count, p_release, p_verified_at => null, p_unverified_at => null, p_suspect_segments => null, p_suspect_items => null, p_suspect_counts => null, p_suspect_offsets => null, p_tell => 0)
     loop
         if r.ordinal is not null then
             v_out := v_out || r.ordinal || case r.status when 1 then '@' || r.base_offset
@@ -145,7 +145,7 @@ select is(pg_temp.pop('part', 'v'), 'p:d,e,f', 'leased');
 update queen.log_consumers set lease_conflated = true where partition_id = pg_temp.pid('part');
 select is(pg_temp.cycle(p_ok => true, p_lease => 'v', p_count => 1, p_release => false, p_partition => pg_temp.pid('part')), 'ok part acked 1', 'the message of a conflated lease');
 select is(pg_temp.cursor('part'), 'committed 5 leased to 5 by v attempts 1', 'stands for the batch');
-select is((queen.queue_delete_v2('part', null, null, null)).existed, true, 'deleted');
+select is((queen.queue_delete_v2('part', null, null, null, p_force => false)).existed, true, 'deleted');
 
 -- no ack
 select is(pg_temp.cycle('upsert:c:7 upsert:c:8 delete:b upsert:d:1 delete:d delete:none', p_ok => null), 'ok src', 'state only');
@@ -194,7 +194,7 @@ select is(pg_temp.register('h2', true), 'reset', 'another hash with reset');
 select is(pg_temp.state(), null, 'its state is gone');
 select is((select count(*) from queen.stream_state), 1::bigint, 'not that of the other');
 select is(pg_temp.register('h2'), '', 'the new hash holds');
-select is((queen.queue_delete_v2('out', null, null, null)).existed, true, 'deletion of a sink');
+select is((queen.queue_delete_v2('out', null, null, null, p_force => false)).existed, true, 'deletion of a sink');
 select is((select count(*) from queen.stream_state), 1::bigint, 'takes nothing');
 delete from queen.log_segments where partition_id = pg_temp.pid('src');
 update queen.log_partitions set oldest_live_at = null, created_at = now() - interval '9 days', last_write_at = now() - interval '9 days' where id = pg_temp.pid('src');
@@ -205,7 +205,7 @@ select is(queen.log_partitions_cleanup_v1(10, 5), 1::bigint, 'it goes');
 select is((select count(*) from queen.stream_cycles), 0::bigint, 'with its records');
 select is(pg_temp.push('src', 'p', array['a']), 'queued 0', 'anew');
 select is(pg_temp.cycle('upsert:x:1'), 'ok src', 'state');
-select is((queen.queue_delete_v2('src', null, null, null)).existed, true, 'deletion of the source');
+select is((queen.queue_delete_v2('src', null, null, null, p_force => false)).existed, true, 'deletion of the source');
 select is((select count(*) from queen.stream_state) + (select count(*) from queen.stream_cycles), 0::bigint, 'takes state and records');
 
 select * from finish();

@@ -17,9 +17,9 @@ select is(pg_temp.listed('q'), 'none', 'until it is acked');
 
 select pg_temp.push('q', 'b', '{3}');
 select is(pg_temp.pop('q', 'w', p_auto => true), 'b:3', 'a later push is found');
-select (queen.group_seek_v2('g', 'q', 'a', false, '1970-01-01Z')).cursors from generate_series(1, 1);
+select (queen.group_seek_v2('g', 'q', 'a', false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors from generate_series(1, 1);
 select is(pg_temp.pop('q', 'w', p_auto => true), 'a:1', 'and so is a partition after a seek back');
-select (queen.group_seek_v2('g', 'q', 'a', false, '1970-01-01Z')).cursors;
+select (queen.group_seek_v2('g', 'q', 'a', false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors;
 select is(pg_temp.pop('q', 'w', 9, 9), 'a:1', 'a partition that is listed twice is served once');
 select pg_temp.upkeep();
 select is((select count(*) from queen.log_work where partition_id = pg_temp.pid('q', 'a')), 2::bigint, 'and its rows are merged');
@@ -28,7 +28,7 @@ select is((select count(*) from queen.log_work where partition_id = pg_temp.pid(
 select pg_temp.ack('q', 'w', '1:completed', 'g', 'a'), pg_temp.upkeep();
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 'q', '');
 select queen.streams_claim_v1(id, 'g', to_jsonb(array[pg_temp.pid('q', 'a')]), 'claim', 60), pg_temp.upkeep() from queen.stream_queries;
-select is((select renewed from queen.log_renew_lease_v2('claim', 60)), 1, 'a stream claim in a resting partition can be renewed');
+select is((select renewed from queen.log_renew_lease_v2('claim', 60, p_partition_ids => null)), 1, 'a stream claim in a resting partition can be renewed');
 
 -- A queue that takes several steps to seed.
 create function pg_temp.depth(p_group text) returns int language sql as $$
@@ -56,7 +56,7 @@ select cmp_ok(pg_temp.made('all'), '<', 700::bigint, 'which is bounded');
 select is(array[pg_temp.depth(''), pg_temp.depth('all')], '{1601,1601}', 'what is not seeded yet is pending');
 select is(queen.log_retention_end_v1(pg_temp.pid('big', 'p2599'), null, 'infinity', 9), null, 'and is kept by retention');
 select is(pg_temp.pop('big', 'w', 1, 1, 'all', 'p2599', p_auto => true), 'p2599:old', 'a pop by name makes its cursor');
-select is((queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('big', 'p2598'), 0, null, 'old', '1', now(), 'no', 'all', null)).refusal, null,
+select is((queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('big', 'p2598'), 0, null, 'old', '1', now(), 'no', 'all', null, p_ids => '')).refusal, null,
           'and so does a dead letter by request');
 select is(pg_temp.ack('big', '', 'old:completed', 'all', 'p2597'), 'done acked=1', 'and an ack without a lease');
 create function pg_temp.drain(p_group text) returns int language plpgsql as $$
@@ -77,30 +77,30 @@ select cmp_ok((select count(*) from queen.log_work w join queen.log_groups g on 
 create function pg_temp.active() returns bigint language sql as $$
     select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = 'big' $$;
 select pg_temp.upkeep();
-select is((queen.group_seek_v2('new', 'big', null, true, null)).cursors, 1600::bigint, 'a seek counts all partitions');
+select is((queen.group_seek_v2('new', 'big', null, true, null, p_ids => '', p_offset => null)).cursors, 1600::bigint, 'a seek counts all partitions');
 select is(array[pg_temp.made('new'), pg_temp.active()], '{2,0}', 'but makes no cursor that would stand where it stood');
 select is(pg_temp.delete_group('all', 'big', true)::text || pg_temp.active(), '(1600,1)0', 'a deleted group leaves the partitions at rest');
 select pg_temp.upkeep();
 select is((select consumed from queen.queue_load_v1(array(select id from queen.queues where name = 'big'))), 2::bigint, 'and a walk counts them again');
-select (queen.group_seek_v2('unregistered', 'big', null, true, null)).cursors;
+select (queen.group_seek_v2('unregistered', 'big', null, true, null, p_ids => '', p_offset => null)).cursors;
 select is(pg_temp.listed('big') ~ 'p2000:unregistered', false, 'finished cursors of a seek stay out of the group''s list');
 select is(pg_temp.depth('unregistered'), 0, 'and count at once');
 select is(pg_temp.delete_group('new', 'big', true)::text, '(1600,1)', 'a deletion counts the cursors that were not made');
 
 -- A clear takes bounded steps.
 select pg_temp.push('big', 'p1002', array['m' || n]) from generate_series(1, 150) as n \g /dev/null
-select is(queen.queue_clear_v2('big', '', '', 10)::text ~ '^\(100,p100\d,\d+\)$', true, 'a step of a clear stops within a partition that has many segments');
+select is(queen.queue_clear_v2('big', '', '', 10, p_counts => true)::text ~ '^\(100,p100\d,\d+\)$', true, 'a step of a clear stops within a partition that has many segments');
 select is((with recursive steps (cleared, next) as (
                select 100::bigint, ''
                union all
-               select c.cleared, c.next from steps s, queen.queue_clear_v2('big', '', s.next, 100) as c where s.next is not null)
+               select c.cleared, c.next from steps s, queen.queue_clear_v2('big', '', s.next, 100, p_counts => true) as c where s.next is not null)
            select sum(cleared) || ' in ' || count(*) - 1 from steps), '1752 in 16', 'the steps add up');
 select pg_temp.upkeep();
 select is(pg_temp.rows($$select partitions, total, pending, dead from queen.queue_load_v1(array(select id from queen.queues where name = 'big'))$$),
           '(1600,0,0,1)', 'nothing is left but the dead letter');
 
 create temp table last as select p.* from queen.log_partition_v1(pg_temp.pid('big', 'p2600')) as p;
-select ok((queen.queue_delete_v2('big', null, null, null)).existed);
+select ok((queen.queue_delete_v2('big', null, null, null, p_force => false)).existed);
 select is((select count(*) from queen.log_catalog where queue_id = (select queue_id from last)), 1600::bigint, 'a deletion leaves the partitions to the keeper');
 select is((select count(*) from last, queen.log_allocate_v1(array[id], '{1}', array[pg_temp.hash('x')], '{x}', null, '{0}', array[last_offset], array[last_created_at])),
           0::bigint, 'they take no push by id');

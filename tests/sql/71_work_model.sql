@@ -31,13 +31,13 @@ begin
     when c_dice < 52 then perform queen.log_ack_multi_v1(array[c.partition_id], array[c_group], array[c.batch_end], array['w'], array[2]) from queen.log_consumers c;
     when c_dice < 56 then perform queen.log_dlq_head_v1(c.partition_id, c.consumer_group, 'w', c.committed + 1, null, null, null, 'no') from queen.log_consumers c;
     when c_dice < 58 then delete from queen.log_dlq where partition_id = c_id;
-    when c_dice < 61 then perform (queen.group_seek_v2(c_group, 'q', case when random() < 0.5 then c_partition end, random() < 0.5, '1970-01-01Z')).cursors;
+    when c_dice < 61 then perform (queen.group_seek_v2(c_group, 'q', case when random() < 0.5 then c_partition end, random() < 0.5, '1970-01-01Z', p_ids => '', p_offset => null)).cursors;
     when c_dice < 63 and v_cursor.committed >= 0 then
-        perform queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', 'q', 'partition', c_partition, 'group', c_group, 'offset', v_cursor.committed)));
+        perform queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', 'q', 'partition', c_partition, 'group', c_group, 'offset', v_cursor.committed)), p_leases => '{}');
     when c_dice < 65 then perform queen.group_delete_v3(c_group, null, random() < 0.7, true, 2); -- as from a large queue
     when c_dice < 67 then perform pg_temp.delete_group(c_group, null, random() < 0.7);
     when c_dice < 70 then perform queen.log_retention_cut_v1(c_id, 'infinity', null, 1);
-    when c_dice < 72 then perform (queen.queue_clear_v2('q', case when random() < 0.8 then c_partition else '' end, '', null)).cleared;
+    when c_dice < 72 then perform (queen.queue_clear_v2('q', case when random() < 0.8 then c_partition else '' end, '', null, p_counts => true)).cleared;
     when c_dice < 74 then perform queen.log_partitions_cleanup_v1(9, -1);
     when c_dice < 85 then perform queen.log_sweep_v1(3, 0);
     else perform pg_temp.upkeep();

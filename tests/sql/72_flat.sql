@@ -41,13 +41,13 @@ create function pg_temp.grow(p_from int, p_to int) returns void language sql as 
                                         last_created_at = now() - substr(name, 5)::int * interval '0.5 s' - interval '20 s'
         where name like 'idle%' returning id, last_created_at)
     update queen.log_segments s set created_at = a.last_created_at from aged a where s.partition_id = a.id;
-    select (queen.group_seek_v2('g', 'n.q', 'busy1', false, '1970-01-01Z')).cursors, pg_temp.pop('n.q', 'open', 1, 1, 'g', 'busy1', 3600) $$;
+    select (queen.group_seek_v2('g', 'n.q', 'busy1', false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors, pg_temp.pop('n.q', 'open', 1, 1, 'g', 'busy1', 3600) $$;
 
 create temp table routes (name text, sql text);
 insert into routes values
     ('pop of ten partitions', $$select pg_temp.pop('n.q', 'w', 100, 10)$$),
     ('pop by name', $$select pg_temp.pop('n.q', 'w', 100, 1, 'g', 'busy3')$$),
-    ('pop by namespace', $$select max(partition) from queen.log_pop_discover_v1('n', '', 'g', 100, 10, 0, 'w', false, 'all', '')$$),
+    ('pop by namespace', $$select max(partition) from queen.log_pop_discover_v1('n', '', 'g', 100, 10, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$$),
     ('pop with a delay', $$select concat(pg_temp.configure('n.q', '{"delayedProcessing": 600}'), pg_temp.pop('n.q', 'w', 100, 10))$$),
     ('autopilot pop', $$select pg_temp.pop('n.q', 'w', 0, 0)$$),
     ('empty pop', $$select pg_temp.pop('n.q', 'w', 100, 100) || pg_temp.pop('n.q', 'w')$$),
@@ -58,14 +58,14 @@ insert into routes values
     ('room under maxSize', $$select queen.queue_room_take_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
     ('look at that room', $$select count(*) from queen.queue_room_look_v1('{n.q}', '{1}', '{0}', '{}', '{}')$$),
     ('ack', $$select pg_temp.ack('n.q', 'open', 'x:failed', 'g', 'busy1')$$),
-    ('renewal of an unknown lease', $$select nullif(renewed, 0) from queen.log_renew_lease_v2('open', 60)$$),
+    ('renewal of an unknown lease', $$select nullif(renewed, 0) from queen.log_renew_lease_v2('open', 60, p_partition_ids => null)$$),
     ('step under an unknown lease', $$select nullif(queen.transaction_lock_v1(null, '{}', '{}', '{open}', null), false)$$),
     ('depth', $$select queen.queue_depth_v1('n.q', '', 50, 0)$$),
     ('depth of a group', $$select queen.queue_depth_v1('n.q', 'g', 50, 0)$$),
     ('overview', $$select queen.overview_v1()$$),
     ('lag of a tenant', $$select queen.scope_lag_v1()$$),
-    ('activity', $$select queen.overview_activity_v1(5)$$),
-    ('attention', $$select queen.attention_v1(50, 0)$$),
+    ('activity', $$select queen.overview_activity_v1(5, p_queue => '')$$),
+    ('attention', $$select queen.attention_v1(50, 0, p_by_cause => false)$$),
     ('leases', $$select queen.leases_list_v1('n.q', 50, 0)$$),
     ('status', $$select queen.status_v1('', '', '', '', '')$$),
     ('status of queues', $$select queen.status_queues_v1('', '', '', 50, 0)$$),
@@ -75,9 +75,9 @@ insert into routes values
     ('queues', $$select queen.queues_list_v2('', 'pending', 50, 0, true)$$),
     ('namespaces', $$select queen.queue_labels_v1('namespace', 50, 0)$$),
     ('tenants', $$select messages from queen.tenants_list_v1()$$),
-    ('why', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 50, 0)$$),
-    ('why by cause', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 3, 0, true, true)$$),
-    ('why for one partition', $$select max(entry) from queen.why_queue_v1('n.q', '', 'busy1', 50, 0)$$),
+    ('why', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 50, 0, p_metadata => true, p_by_cause => false, p_cause => '')$$),
+    ('why by cause', $$select max(entry) from queen.why_queue_v1('n.q', '', '', 3, 0, true, true, p_cause => '')$$),
+    ('why for one partition', $$select max(entry) from queen.why_queue_v1('n.q', '', 'busy1', 50, 0, p_metadata => true, p_by_cause => false, p_cause => '')$$),
     ('groups', $$select queen.groups_list_v2('', '', '', 'pending', 50, 0, true)$$),
     ('lagging groups', $$select queen.groups_lagging_v1(0, 50, 0)$$),
     ('one group', $$select queen.group_detail_v1('g', 50, 0)$$),
@@ -92,21 +92,21 @@ insert into routes values
     ('changed partitions', $$select queen.partitions_changed_v1(jsonb_build_array(jsonb_build_object('queue', 'n.q', 'limit', 50, 'since',
                                  (select last_write_at from queen.log_partition_v1(pg_temp.pid('n.q', 'idle20'))))))$$),
     ('all partitions', $$select queen.partitions_changed_v1('[{"queue": "n.q", "limit": 50}]')$$),
-    ('messages of a partition', $$select max(status) from queen.messages_list_v1('n.q', 'busy1', '', '', '', null, null, 50, 0)$$),
+    ('messages of a partition', $$select max(status) from queen.messages_list_v1('n.q', 'busy1', '', '', '', null, null, 50, 0, p_to_offset => null)$$),
     ('one message', $$select status from queen.message_detail_v1(pg_temp.pid('n.q', 'idle7'), null, 0)$$),
-    ('fetch', $$select count(*) from queen.fetch_v1('{n.q}', '{idle7}', '{0}', '{999}', 999, 9)$$),
-    ('seek of a partition', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '1970-01-01Z')).cursors$$),
-    ('its preview', $$select queen.group_seek_preview_v1('h', 'n.q', 'idle7', '1970-01-01Z')$$),
+    ('fetch', $$select count(*) from queen.fetch_v1('{n.q}', '{idle7}', '{0}', '{999}', 999, 9, p_partition_ids => null, p_limits => null, p_lasts => null, p_previous_ts => null)$$),
+    ('seek of a partition', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors$$),
+    ('its preview', $$select queen.group_seek_preview_v1('h', 'n.q', 'idle7', '1970-01-01Z', p_offset => null)$$),
     ('seek to an offset', $$select (queen.group_seek_v2('h', 'n.q', 'idle7', false, '', '', queen.group_seek_offset_v1('n.q', 'idle7', 0))).cursors$$),
-    ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100)$$),
-    ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100)$$),
-    ('deletion', $$select (queen.queue_delete_v2('n.q', null, null, null)).existed$$),
-    ('counted deletion', $$select timers from queen.queue_delete_v2('n.q', 'alice', '::1', 'id')$$),
+    ('clear of a partition', $$select cleared from queen.queue_clear_v2('n.q', 'busy3', '', 100, p_counts => true)$$),
+    ('step of a clear', $$select cleared from queen.queue_clear_v2('n.q', '', '', 100, p_counts => true)$$),
+    ('deletion', $$select (queen.queue_delete_v2('n.q', null, null, null, p_force => false)).existed$$),
+    ('counted deletion', $$select timers from queen.queue_delete_v2('n.q', 'alice', '::1', 'id', p_force => false)$$),
     ('backlog metrics', $$select queen.metrics_backlog_v1(1000, 1000)$$),
     ('sweep', $$select queen.log_sweep_v1(500, 20)$$),
     ('retention', $$select queen.log_retention_expired_v1(100, 100) + queen.log_retention_completed_v1(100, 100) + queen.log_txns_purge_v1(100, 100)$$);
 insert into routes
-select 'messages: ' || s, format($$select max(status) from queen.messages_list_v1('', '', '', '', %L, null, null, 50, 0)$$, s)
+select 'messages: ' || s, format($$select max(status) from queen.messages_list_v1('', '', '', '', %L, null, null, 50, 0, p_to_offset => null)$$, s)
 from unnest('{"",pending,processing,completed,dead_letter}'::text[]) as s;
 
 \o /dev/null

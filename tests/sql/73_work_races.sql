@@ -41,8 +41,8 @@ select is(pg_temp.race(o, c.sql, c.consumer_group), c.delivered, c.name || ', ' 
 from unnest('{AaBb,ABab,ABba,BAab,BAba,BbAa}'::text[]) as o,
      (values ('a push', $$select pg_temp.push(%L, 'p', '{new}')$$, 'g', '1 p:new'),
              ('a push by id', $$select count(*)::text from queen.log_allocate_v1(queen.log_partitions_lock_v1(array[pg_temp.pid(%L)], true), '{1}', array[pg_temp.hash('new')], '{new}', null)$$, 'g', '1 p:new'),
-             ('a seek back', $$select (queen.group_seek_v2('g', %L, null, false, '1970-01-01Z')).cursors::text$$, 'g', '1 p:old'),
-             ('a position', $$select queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', %L, 'partition', 'p', 'group', 'g', 'offset', 0)))::text$$, 'g', '1 p:old'),
+             ('a seek back', $$select (queen.group_seek_v2('g', %L, null, false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors::text$$, 'g', '1 p:old'),
+             ('a position', $$select queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', %L, 'partition', 'p', 'group', 'g', 'offset', 0)), p_leases => '{}')::text$$, 'g', '1 p:old'),
              ('a new group', $$select pg_temp.pop(%L, 'w', p_group => 'h', p_partition => 'none')$$, 'h', '1 p:old')) as c (name, sql, consumer_group, delivered);
 
 -- A push that began before a registration does not see the new group. Group `first` finishes before any sweep.
@@ -69,7 +69,7 @@ select is(pg_temp.pop('wide', 'w', 9, 9, 'slow'), 'born:born p1001:meanwhile', '
 -- The cleanup passes over a partition in which a cursor is being made.
 select pg_temp.on('b', $$select queen.log_provision_v1('{old}', '{p}')::text$$);
 update queen.log_partitions set created_at = now() - interval '9 days' where id = pg_temp.pid('old');
-select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select (queen.group_seek_v2('g', 'old', 'p', true, null)).cursors::text$$);
+select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select (queen.group_seek_v2('g', 'old', 'p', true, null, p_ids => '', p_offset => null)).cursors::text$$);
 select pg_temp.send('c', 'select queen.log_partitions_cleanup_v1(9, 5)::text');
 select is(pg_temp.blocked('c'), false, 'the cleanup does not wait for a seek');
 select pg_temp.do('b', 'commit');
@@ -78,7 +78,7 @@ select is(left(pg_temp.raises($$delete from queen.log_partitions where id = pg_t
           'a cleanup of the last release, which does not know the catalog, is repeated');
 
 -- The floor must not rise above a row that is not committed yet.
-select pg_temp.on('b', $$select (queen.queue_delete_v2(name, null, null, null)).existed::text from queen.queues$$);
+select pg_temp.on('b', $$select (queen.queue_delete_v2(name, null, null, null, p_force => false)).existed::text from queen.queues$$);
 do $$ begin while queen.log_deleted_purge_v1(1000, 1000) > 0 loop end loop; end $$;
 select pg_temp.finished('slow'), pg_temp.finished('fast'), pg_temp.sweep();
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select pg_temp.push('slow', 'p', '{late}')$$);
@@ -88,9 +88,9 @@ select is(pg_temp.pop('slow', 'w'), 'p:late', 'a slow push stays above the floor
 
 -- No index keeps a cursor unique.
 insert into queen.log_groups (queue_id, consumer_group) select id, 'twice' from queen.queues where name = 'fast';
-select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select (queen.group_seek_v2('twice', 'fast', null, true, null)).cursors::text$$);
+select pg_temp.do('b', 'begin'), pg_temp.on('b', $$select (queen.group_seek_v2('twice', 'fast', null, true, null, p_ids => '', p_offset => null)).cursors::text$$);
 select pg_temp.on('b', $$update queen.log_consumers set generation = 9 where consumer_group = 'twice' returning ''$$);
-select pg_temp.send('c', $$select (queen.group_seek_v2('twice', 'fast', null, true, null)).cursors::text$$);
+select pg_temp.send('c', $$select (queen.group_seek_v2('twice', 'fast', null, true, null, p_ids => '', p_offset => null)).cursors::text$$);
 select ok(pg_temp.blocked('c'), 'the second maker of a cursor waits');
 select pg_temp.do('b', 'commit'), pg_temp.fetch('c');
 select is((select count(*) from queen.log_consumers where consumer_group = 'twice'), 1::bigint, 'and makes none');
@@ -105,7 +105,7 @@ begin
     perform pg_temp.do('b', p_end), pg_temp.fetch('c');
     return v_waited;
 end $$;
-select is(pg_temp.beside($$select (queen.group_seek_v2('g', 'fast', null, false, '1970-01-01Z')).cursors::text$$, 'rollback', 'a'), false, 'pushes pass a seek');
+select is(pg_temp.beside($$select (queen.group_seek_v2('g', 'fast', null, false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors::text$$, 'rollback', 'a'), false, 'pushes pass a seek');
 select is(pg_temp.beside($$select pg_temp.delete_group('twice', null, true)::text$$, 'commit', 'b'), false, 'and a deletion');
 select is((select count(*) from queen.log_consumers where consumer_group = 'twice'), 0::bigint, 'which leaves no cursor in the new partition');
 select is(pg_temp.beside($$select pg_temp.delete_group('g', null, true)::text$$, 'rollback', 'c'), false, 'a deletion that fails');

@@ -40,7 +40,7 @@ select bag_eq($$select unnest(pg_temp.drain('big', 'g'))$$, '{p1001:a,p1002:b}':
 select pg_temp.delete_group('kept', 'big', false) \g /dev/null
 select bag_eq($$select unnest(pg_temp.drain('big', 'kept'))$$, '{p1001:a,p1002:b}'::text[], 'also from a subscription that was kept');
 select is(pg_temp.drain('big', 'later'), '{}', 'a group that registers after the step receives nothing old');
-select queen.positions_apply_v1('[{"queue": "big", "partition": "p1001", "group": "g", "offset": null}]');
+select queen.positions_apply_v1('[{"queue": "big", "partition": "p1001", "group": "g", "offset": null}]', p_leases => '{}');
 select is(pg_temp.drain('big', 'g'), '{p1001:a}', 'a position returns to the start of the subscription');
 
 select pg_temp.push('q', 'stored', '{s}'), pg_temp.push('q', 'acked', '{a,b}'), pg_temp.push('q', 'failed', '{f}') \g /dev/null

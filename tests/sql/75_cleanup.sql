@@ -47,7 +47,7 @@ select is(pg_temp.pop('q', 'w', 99, 99), 'nothing', 'delivered');
 select is((select count(*) from queen.log_pop_one_v1('{1}', array[pg_temp.pid('q', 'p1002')], '{g}', '{1}', '{0}', '{w}', '{f}', '{q}')),
           0::bigint, 'claimed from the ready board');
 select is((select log_start from queen.fetch_bounds_v1('q', 'p1002')), 1::bigint, 'or fetched');
-select (queen.group_seek_v2('g', 'q', 'p1003', false, '1970-01-01Z')).cursors \g /dev/null
+select (queen.group_seek_v2('g', 'q', 'p1003', false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors \g /dev/null
 select pg_temp.push('q', 'p1001', '{a}'), pg_temp.push('q', 'p1003', '{b}') \g /dev/null
 select is(pg_temp.figures('q'), '2 2', 'later messages are pending');
 select matches(pg_temp.pop('q', 'w', 99, 99), '^(p1001:a p1003:b|p1003:b p1001:a)$', 'and are delivered alone, despite an earlier lease or a seek');

@@ -55,7 +55,7 @@ select cmp_ok(pg_temp.cost(format(c.sql, kind || '2')), '<', 5 + pg_temp.cost(fo
 from kinds, (values
     ('pop', $$select pg_temp.pop(%L, 'x', 10, 10)$$),
     ('autopilot', $$select pg_temp.pop(%L, 'x', 0, 0)$$),
-    ('namespace', $$select queen.log_pop_discover_v1(%L, '', 'g', 1, 1, 0, 'x', false, 'all', '')$$),
+    ('namespace', $$select queen.log_pop_discover_v1(%L, '', 'g', 1, 1, 0, 'x', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$$),
     ('ready board', $$select queen.log_pop_ready_v1('{%s}', '{g}', 2000, '{-infinity}')$$)) as c (name, sql);
 select cmp_ok(next_ms, '>', 100000, 'the ready board is told that too')
 from queen.log_pop_ready_v1('{leased}', '{g}', 9, '{-infinity}');
@@ -68,9 +68,9 @@ select is(renewed::int, 70, 'a renewal finds its cursors') from queen.log_renew_
     array(select pg_temp.pid('leased2', 'p' || n) from generate_series(1001, 1070) as n));
 select is(count(*), 70::bigint, 'and does not list them again')
 from queen.queues q, queen.log_listed_v1(q.id, queen.log_group_id_v1(q.id, 'g')) where q.name = 'leased2';
-select queen.lease_end_v1('g', 'leased2', 'p1003', false);
+select queen.lease_end_v1('g', 'leased2', 'p1003', false, p_ids => '');
 select is(pg_temp.pop('leased2', 'x'), 'p1003:old', 'an admin ends a renewed lease');
-select queen.group_seek_v2('g', 'paused', 'p1001', false, '1970-01-01Z');
+select queen.group_seek_v2('g', 'paused', 'p1001', false, '1970-01-01Z', p_ids => '', p_offset => null);
 select is(pg_temp.pop('paused', 'x'), 'p1001:old', 'a seek ends a pause');
 select pg_temp.push('retry', 'p1001', '{new}');
 select is(pg_temp.pop('retry', 'x'), 'p1001:new', 'a push passes a waiting retry');

@@ -121,14 +121,14 @@ select is(pg_temp.rows($$select sum(take), min(auto_batch) from queen.log_pop_mu
 -- Discovery
 select pg_temp.push(x, 'p', array[x || 1, x || 2]) from unnest('{d1,d2}'::text[]) x;
 update queen.queues set namespace = 'ns' where name in ('d1', 'd2');
-select is(pg_temp.rows($$select pg_temp.served(blob, start_idx, take), conflation, conflated from queen.log_pop_discover_v1('ns', '', 'g', 10, 1, 0, 'w', false, 'all', '', true, 5) order by 1$$),
+select is(pg_temp.rows($$select pg_temp.served(blob, start_idx, take), conflation, conflated from queen.log_pop_discover_v1('ns', '', 'g', 10, 1, 0, 'w', false, 'all', '', true, 5, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null) order by 1$$),
           '(d12,t,1) (d22,t,1)', 'each queue registers the policy');
-select is(pg_temp.rows($$select partition_id, conflation from queen.log_pop_discover_v1('ns', '', 'g', 10, 1, 0, 'w', false, 'all', '')$$), '(,t)', 'stored');
+select is(pg_temp.rows($$select partition_id, conflation from queen.log_pop_discover_v1('ns', '', 'g', 10, 1, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$$), '(,t)', 'stored');
 select is(pg_temp.claim('d1', 'w', 10, 1, 0, true, 1, 'mixed'), 'p:d12 +1 conflates', 'a policy on one queue');
 select pg_temp.expire('d1', 'mixed');
-select is(pg_temp.rows($$select pg_temp.served(blob, start_idx, take), conflation, conflated from queen.log_pop_discover_v1('ns', '', 'mixed', 10, 5, 0, 'w', false, 'all', '', false) order by 1$$),
+select is(pg_temp.rows($$select pg_temp.served(blob, start_idx, take), conflation, conflated from queen.log_pop_discover_v1('ns', '', 'mixed', 10, 5, 0, 'w', false, 'all', '', false, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null) order by 1$$),
           '(d12,,1) ("d21,d22",,)', 'each by its own policy');
-select is(pg_temp.rows($$select partition_id, conflation from queen.log_pop_discover_v1('nowhere', '', 'g', 10, 1, 0, 'w', false, 'all', '', true)$$), '(,t)', 'no queue matches: what is asked for');
+select is(pg_temp.rows($$select partition_id, conflation from queen.log_pop_discover_v1('nowhere', '', 'g', 10, 1, 0, 'w', false, 'all', '', true, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$$), '(,t)', 'no queue matches: what is asked for');
 
 select * from finish();
 rollback;

@@ -15,7 +15,7 @@ create function pg_temp.ready(p_queue text, p_group text default 'g', p_limit in
     select coalesce((select string_agg(p.name, ' ' order by i.ord) from unnest(r.ready) with ordinality as i (id, ord)
                      join queen.log_partitions p on p.id = i.id), case when r.ready is null then 'closed' else 'none' end)
            || coalesce(', next ' || r.next_ms, '')
-    from queen.log_pop_ready_v1(array[p_queue], array[p_group], p_limit) as r $$;
+    from queen.log_pop_ready_v1(array[p_queue], array[p_group], p_limit, p_after => null) as r $$;
 
 -- Claims
 select pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.push('q', 'p', '{d}');
@@ -122,7 +122,7 @@ select pg_temp.push('r', 'x', '{x2}');
 delete from queen.log_consumers where partition_id = pg_temp.pid('r', 'x');
 select is(pg_temp.ready('r'), 'none, next 0', 'a missing cursor row is made again');
 select is(pg_temp.ready('r'), 'x', 'and counts');
-select is(pg_temp.rows($$select ordinal, cardinality(ready), next_ms from queen.log_pop_ready_v1('{r,nobody,q,r}', '{g,g,g,h}', 10) order by 1$$),
+select is(pg_temp.rows($$select ordinal, cardinality(ready), next_ms from queen.log_pop_ready_v1('{r,nobody,q,r}', '{g,g,g,h}', 10, p_after => null) order by 1$$),
           '(1,1,) (2,,0) (3,1,) (4,,0)', 'a row for each pair');
 
 -- A large queue in parts, in the order of listing: 'b a | c d | e' for parts of two.

@@ -29,14 +29,14 @@ begin
         ('any', $q$pg_temp.pop($1, 'w') as r where r = 'p:a'$q$),
         ('auto', $q$pg_temp.pop($1, 'w', p_auto => true) as r where r = 'p:a'$q$),
         ('pinned', $q$pg_temp.pop($1, 'w', p_partition => 'p') as r where r = 'p:a'$q$),
-        ('discover', $q$queen.log_pop_discover_v1($1, '', 'g', 1, 1, 0, 'w', false, 'all', '') where take > 0$q$),
-        ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9) where ready <> '{}'$q$),
+        ('discover', $q$queen.log_pop_discover_v1($1, '', 'g', 1, 1, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null) where take > 0$q$),
+        ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9, p_after => null) where ready <> '{}'$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('batch', $q$queen.log_pop_batch_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
-        ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}')$q$),
-        ('newest', $q$queen.log_pop_serve_newest_v1('{1}', array[$2], '{g}', '{0}', '{w}', '{f}')$q$),
+        ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', p_queues => null)$q$),
+        ('newest', $q$queen.log_pop_serve_newest_v1('{1}', array[$2], '{g}', '{0}', '{w}', '{f}', p_most_bytes => null, p_cut_bytes => null)$q$),
         ('ack', $q$pg_temp.after_ack($1, $2) as r where r is not null$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p', true, null)).cursors::int],
+        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p', true, null, p_ids => '', p_offset => null)).cursors::int],
             pg_temp.hashes('{b}'), '{b}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}')
             where take > 0$q$)
     loop
@@ -77,7 +77,7 @@ select is(pg_temp.transaction_ack(array[pg_temp.pid('open-pinned')], '{null}', p
 select is(pg_temp.columns('open-' || n), pg_temp.columns('open-any'), 'the ack after ' || n || ' releases as the general ack does')
 from unnest('{one,serve,pinned}'::text[]) as n;
 
-select queen.group_seek_v2('g', 'open-batch', 'p', true, null), queen.queue_clear_v2('open-discover', '', '', null) \gset
+select queen.group_seek_v2('g', 'open-batch', 'p', true, null, p_ids => '', p_offset => null), queen.queue_clear_v2('open-discover', '', '', null, p_counts => true) \gset
 select is(pg_temp.cursor('open-' || n), 'committed 0', 'a seek or clear ends the lease') from unnest('{batch,discover}'::text[]) as n;
 select cmp_ok(pg_temp.last_change('open-' || n), '>', :leased::bigint, 'whatever releases or moves a cursor numbers the change: ' || n)
 from unnest('{any,one,serve,pinned,batch,discover}'::text[]) as n;
@@ -96,14 +96,14 @@ begin
     perform pg_temp.expire(p_queue);
 end $$;
 do $$ begin perform pg_temp.isolate('filed'), pg_temp.isolate('cleared'); end $$;
-select is((queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('filed'), 0, null, null, null, now(), 'poison', 'g', null)).refusal, null, 'a is filed');
+select is((queen.message_dead_letter_v3(gen_random_uuid(), pg_temp.pid('filed'), 0, null, null, null, now(), 'poison', 'g', null, p_ids => '')).refusal, null, 'a is filed');
 select is(pg_temp.pop('filed', 'w'), 'p:b,c', 'a dead letter by request ends single deliveries');
-select is((queen.queue_clear_v2('cleared', '', '', null)).cleared, 3::bigint, 'the queue is cleared');
+select is((queen.queue_clear_v2('cleared', '', '', null, p_counts => true)).cleared, 3::bigint, 'the queue is cleared');
 select ok((select expiries is null from queen.log_consumers where partition_id = pg_temp.pid('cleared')), 'a clear forgets expired leases');
 
 select is(pg_temp.delivering('held-'), '', 'no path delivers what a rule holds back');
 select matches(pg_temp.pop('held-any', 'w'), '^wait 3\d{6}$', 'a poll waits until the hold ends');
-select is((select entry::json ->> 'state' from queen.why_queue_v1('held-any', '', '', 9, 0) offset 1), 'window_buffer', 'why names the hold');
+select is((select entry::json ->> 'state' from queen.why_queue_v1('held-any', '', '', 9, 0, p_metadata => true, p_by_cause => false, p_cause => '') offset 1), 'window_buffer', 'why names the hold');
 select is(pg_temp.delivering('other-'), 'any auto pinned discover ready one batch serve newest ack push', 'other queues still deliver');
 
 select * from finish();

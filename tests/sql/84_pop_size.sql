@@ -25,7 +25,7 @@ select is(pg_temp.rows($$select take from queen.log_pop_multi_v1('{ns.q}', '{nul
                          '{0}', '{w}', '{f}', '{all}', '{""}', '{t}', null, '{2}', 1500)$$), '(-1513)', 'a conflating claim');
 select is(pg_temp.moved('newest'), 'none', 'leases nothing either');
 
-select is(pg_temp.rows($$select take from queen.log_pop_discover_v1('ns', '', 'found', 9, 2, 0, 'w', false, 'all', '', p_most_bytes => 4000)$$),
+select is(pg_temp.rows($$select take from queen.log_pop_discover_v1('ns', '', 'found', 9, 2, 0, 'w', false, 'all', '', p_most_bytes => 4000, p_conflate => null, p_width => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)$$),
           '(-4025)', 'a pop by namespace');
 
 select pg_temp.pop('ns.q', 'w', p_group => 'one', p_partition => 'small');

@@ -20,7 +20,7 @@ create function pg_temp.empty(p_queue text) returns text language sql as $$
     from queen.log_pop_multi_v1(array[p_queue], '{null}', '{g}', '{9}', '{1}', '{0}', '{w}', '{f}', '{all}', '{""}') $$;
 create function pg_temp.discover(p_namespace text, p_budget int, p_partitions int) returns text language sql as $$
     select string_agg(queue || '/' || partition || ':' || take, ' ')
-    from queen.log_pop_discover_v1(p_namespace, '', 'g', p_budget, p_partitions, 0, 'w', false, 'all', '') $$;
+    from queen.log_pop_discover_v1(p_namespace, '', 'g', p_budget, p_partitions, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null) $$;
 
 -- Pauses. Each path has a queue of its own; $1 is the queue, $2 its partition.
 create function pg_temp.delivering(p_prefix text, p_close text) returns text language plpgsql as $$
@@ -37,11 +37,11 @@ begin
         ('autopilot', $q$pg_temp.pop($1, 'w', 0, 0) as r where r like 'p1:%'$q$),
         ('newest', $q$pg_temp.pop($1, 'w') as r where r = 'p1:e'$q$),
         ('discover', $q$pg_temp.discover($1, 1, 1) as r where r is not null$q$),
-        ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9) where ready <> '{}'$q$),
+        ('ready', $q$queen.log_pop_ready_v1(array[$1], '{g}', 9, p_after => null) where ready <> '{}'$q$),
         ('batch', $q$queen.log_pop_batch_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null)).cursors::int],
+        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null, p_ids => '', p_offset => null)).cursors::int],
             pg_temp.hashes('{f}'), '{f}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}') where take > 0$q$)
     loop
         v_queue := p_prefix || v_path.column1;
@@ -54,10 +54,10 @@ begin
     end loop;
     return v_names;
 end $$;
-select is(pg_temp.delivering('other-', $$select queen.group_pause_v1('other', $1, true)$$),
+select is(pg_temp.delivering('other-', $$select queen.group_pause_v1('other', $1, true, p_dry_run => false)$$),
           'any auto pinned autopilot newest discover ready batch one serve push', 'the pause of another group stops no path');
 select is(pg_temp.delivering('queue-', $$select pg_temp.configure($1, '{"paused": true}')$$), '', 'no path delivers from a paused queue');
-select is(pg_temp.delivering('group-', $$select queen.group_pause_v1('g', $1, true)$$), '', 'nor to a paused group');
+select is(pg_temp.delivering('group-', $$select queen.group_pause_v1('g', $1, true, p_dry_run => false)$$), '', 'nor to a paused group');
 select is(pg_temp.delivering('cap-', $$select pg_temp.pop($1, 'x', p_partition => 'p2'), pg_temp.configure($1, '{"maxConcurrency": 1}')$$),
           '', 'nor at maxConcurrency, with a lease from before the limit');
 select is(pg_temp.delivering('rate-', $$select pg_temp.configure($1, pg_temp.rate(1)), pg_temp.pop($1, 'x', p_partition => 'p2')$$),
@@ -65,19 +65,19 @@ select is(pg_temp.delivering('rate-', $$select pg_temp.configure($1, pg_temp.rat
 select is(array[pg_temp.empty('queue-any'), pg_temp.empty('cap-any'), pg_temp.empty('rate-any')], '{blocked 60,blocked 5,blocked 60}',
           'an empty claim says that it is blocked, and until when');
 
-select pg_temp.fill('early', 1), queen.group_pause_v1('g', 'early', true) \g /dev/null
+select pg_temp.fill('early', 1), queen.group_pause_v1('g', 'early', true, p_dry_run => false) \g /dev/null
 select is((select count(*) from queen.log_groups g join queen.queues q on q.id = g.queue_id where q.name = 'early'), 0::bigint,
           'a pause does not subscribe');
 select is(pg_temp.pop('early', 'w', p_mode => 'new'), 'wait 3600000', 'the first pop does');
-select pg_temp.push('early', 'p1', '{f}'), queen.group_pause_v1('g', 'early', false) \g /dev/null
+select pg_temp.push('early', 'p1', '{f}'), queen.group_pause_v1('g', 'early', false, p_dry_run => false) \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'p1:f', 'from where it asked to');
-select queen.group_pause_v1('g', 'early', true), (queen.group_seek_v2('g', 'early', null, false, '2000-01-01')).cursors \g /dev/null
+select queen.group_pause_v1('g', 'early', true, p_dry_run => false), (queen.group_seek_v2('g', 'early', null, false, '2000-01-01', p_ids => '', p_offset => null)).cursors \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'a pause survives a seek');
 select pg_temp.delete_group('g', 'early', true) \g /dev/null
 select is(pg_temp.pop('early', 'w'), 'wait 3600000', 'and the deletion of the group');
 update queen.queues set paused_groups = array(select 'g' || i from generate_series(1, 1000) as i) where name = 'early';
-select alike(pg_temp.raises($$select queen.group_pause_v1('g', 'early', true)$$), '22023 consumerGroup %1000%', 'paused groups are limited');
-select is(queen.group_pause_v1('g1', 'early', true), false, 'but a repeat is not refused');
+select alike(pg_temp.raises($$select queen.group_pause_v1('g', 'early', true, p_dry_run => false)$$), '22023 consumerGroup %1000%', 'paused groups are limited');
+select is(queen.group_pause_v1('g1', 'early', true, p_dry_run => false), false, 'but a repeat is not refused');
 
 -- maxConcurrency
 select pg_temp.fill('c', 9, '{"maxConcurrency": 2}') \g /dev/null
@@ -99,10 +99,10 @@ select is(pg_temp.room('c'), 'places 1', 'a lease from between two limits counts
 
 select pg_temp.fill('s', 2, '{"maxConcurrency": 1}'), pg_temp.pop('s', 'w', p_auto => true) \g /dev/null
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 's', '') returning id as query \gset
-select queen.group_pause_v1('g', 's', true) \g /dev/null
+select queen.group_pause_v1('g', 's', true, p_dry_run => false) \g /dev/null
 select alike(queen.streams_claim_v1(:'query', 'g', jsonb_build_array(pg_temp.pid('s', 'p1')), 'idle', 60), '%"claimed"%',
              'a stream claim delivers nothing, so a pause allows it');
-select queen.group_pause_v1('g', 's', false) \g /dev/null
+select queen.group_pause_v1('g', 's', false, p_dry_run => false) \g /dev/null
 select is(pg_temp.pop('s', 'w', 1), 'p2:a', 'and it takes no place');
 
 -- rateLimit

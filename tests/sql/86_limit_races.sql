@@ -13,7 +13,7 @@ select is(pg_temp.rows($$select queue, take, retry_after_ms from queen.log_pop_m
               '{1,1,1}', '{0,0,0}', '{a,b,c}', '{f,f,f}', '{all,all,all}', '{"","",""}')$$),
           '(q,,20) (r,,20) (other,2,)', 'others of their groups look again soon, and keep no other queue waiting');
 update queen.queues set namespace = 'n';
-select is((select queue from queen.log_pop_discover_v1('n', '', 'g', 1, 1, 0, 'w', false, 'all', '')), 'other', 'nor a discovery pop');
+select is((select queue from queen.log_pop_discover_v1('n', '', 'g', 1, 1, 0, 'w', false, 'all', '', p_conflate => null, p_width => null, p_most_bytes => null, p_cut_bytes => null, p_chosen => null, p_retry_width => 1, p_queues => null, p_skipped => null)), 'other', 'nor a discovery pop');
 select pg_temp.do('a', 'commit') \g /dev/null
 select alike(pg_temp.pop('q', 'w2'), 'wait %', 'then the place is taken');
 select is(pg_temp.pop('r', 'w2', p_partition => 'p2'), 'p2:a', 'and the rate has one message left');
@@ -50,8 +50,8 @@ from (values ($$select pg_temp.ack('q', 'w3', 'b:completed', p_partition => 'p3'
              ($$select pg_temp.configure('other', '{"paused": false}')::text$$, 'other', 'a resumed queue'),
              ($$select pg_temp.configure('other', '{"maxConcurrency": 3}')::text$$, 'other', 'a raised limit'),
              ($$select pg_temp.configure('r', '{"rateLimit": null}')::text$$, 'r', 'a removed rate'),
-             ($$select queen.group_pause_v1('g', 'r', true)::text$$, null, 'not a paused group'),
-             ($$select queen.group_pause_v1('g', 'r', false)::text$$, 'r', 'a resumed one')) as s (sql, found, what);
+             ($$select queen.group_pause_v1('g', 'r', true, p_dry_run => false)::text$$, null, 'not a paused group'),
+             ($$select queen.group_pause_v1('g', 'r', false, p_dry_run => false)::text$$, 'r', 'a resumed one')) as s (sql, found, what);
 
 select pg_temp.configure('busy', '{"maxConcurrency": 1, "rateLimit": {"messages": 100000, "perSeconds": 3600}}'),
        pg_temp.push('busy', 'p', array_fill('m'::text, '{1000}')) \g /dev/null
@@ -72,7 +72,7 @@ select pg_temp.blocks(3) as young \gset
 select cmp_ok(pg_temp.blocks(200), '<=', 2 * :young::bigint, 'a claim does not read the old versions of the usage');
 select pg_temp.do('a', 'rollback') \g /dev/null
 
-select (queen.queue_delete_v2('busy', null, null, null)).existed \g /dev/null
+select (queen.queue_delete_v2('busy', null, null, null, p_force => false)).existed \g /dev/null
 select is((select count(*) from queen.group_usage where queue_id not in (select id from queen.queues)), 0::bigint, 'the usage goes with its queue');
 
 select * from finish();

@@ -43,14 +43,14 @@ select is(pg_temp.entries('small'), 500::bigint, 'the entries outlive their mess
 
 create function pg_temp.find(p_id text) returns text language sql as $$
     select status::json ->> 'state'
-    from queen.job_get_v1((pg_temp.grp('small')).queue_id, 'g', p_id::bytea, p_id, pg_temp.hash(p_id), '', null, null)
+    from queen.job_get_v1((pg_temp.grp('small')).queue_id, 'g', p_id::bytea, p_id, pg_temp.hash(p_id), '', null, null, p_scanned => false)
 $$;
 select is(pg_temp.find('j7'), 'completed', 'a look-up finds the record');
 
 update queen.job_attempts set created_at = null where "offset" = 8;
 select is(pg_temp.find('j8'), null, 'an entry of 0.6.0 has no push time, and goes with its message');
 
-select queen.queue_clear_v2('small', '', '', null, p_small => 0) \g /dev/null
+select queen.queue_clear_v2('small', '', '', null, p_small => 0, p_counts => true) \g /dev/null
 select is(pg_temp.find('j7'), null, 'the clear of a large queue ends the records');
 select queen.jobs_purge_v1(1000) from generate_series(1, 2) \g /dev/null
 select is(pg_temp.entries('small'), 0::bigint, 'and they are deleted');

@@ -11,7 +11,7 @@ create function pg_temp.make(p_queue text) returns void language sql as $$
     select pg_temp.configure(p_queue, '{"profile": "jobs", "dedupWindowSeconds": 0, "retryDelay": 3600000}') $$;
 create function pg_temp.find(p_queue text, p_id text) returns text language sql as $$
     select status::json ->> 'state'
-    from queen.job_get_v1(pg_temp.queue(p_queue), 'g', p_id::bytea, p_id, pg_temp.hash(p_id), '', null, null) $$;
+    from queen.job_get_v1(pg_temp.queue(p_queue), 'g', p_id::bytea, p_id, pg_temp.hash(p_id), '', null, null, p_scanned => false) $$;
 create function pg_temp.delay(p_queue text, p_count int) returns void language sql as $$
     insert into queen.log_timers (queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob, created_at, updated_at)
     select p_queue, 't' || n, 'Default', t.at, t.at, ('t' || n)::bytea, gen_random_uuid(), pg_temp.hash('t' || n), 'x', now(), now()
@@ -48,19 +48,19 @@ select is(queen.job_counts_v1(pg_temp.queue('small'), 'g')::text, '(60,1110,60,6
 create temp table calls (what text, sql text, answer text);
 insert into calls
 select 'a page of ' || s || ' jobs',
-       format($$select count(*) from queen.job_page_v1(pg_temp.queue($1), 'g', array[%L], null, null, null, 50) where status ~ %1$L$$, s), '50'
+       format($$select count(*) from queen.job_page_v1(pg_temp.queue($1), 'g', array[%L], null, null, null, 50, p_partition => '', p_cause => '') where status ~ %1$L$$, s), '50'
 from unnest('{scheduled,ready,running,retrying,completed,dead,cancelled}'::text[]) as s;
 insert into calls values
     ('the counts', $$select dead from queen.job_counts_v1(pg_temp.queue($1), 'g')$$, '60'),
-    ('a dry run', $$select skipped from queen.job_plan_v1(pg_temp.queue($1), 'g', 'ready')$$, '0'),
+    ('a dry run', $$select skipped from queen.job_plan_v1(pg_temp.queue($1), 'g', 'ready', p_action => 'run', p_cause => '')$$, '0'),
     ('the look-up of a recent job', $$select pg_temp.find($1, 'recent1')$$, 'ready'),
     ('the look-up of a running job', $$select pg_temp.find($1, 'running1')$$, 'running'),
     ('the look-up of a retrying job', $$select pg_temp.find($1, 'failed1')$$, 'retrying'),
     ('the look-up of a scheduled job', $$select pg_temp.find($1, 't1')$$, 'scheduled'),
     ('the look-up of an old job by its offset',
-     $$select status::json ->> 'state' from queen.job_get_v1(pg_temp.queue($1), 'g', 'old1.1', '', pg_temp.hash('old1.1'), '', 0, null)$$, 'completed'),
+     $$select status::json ->> 'state' from queen.job_get_v1(pg_temp.queue($1), 'g', 'old1.1', '', pg_temp.hash('old1.1'), '', 0, null, p_scanned => false)$$, 'completed'),
     ('a cancel', $$select state from queen.job_act_v1('cancel', pg_temp.queue($1), 'g', 'log', pg_temp.jobs($1),
-                                                      (select last_offset from queen.log_partition_v1(pg_temp.jobs($1))))$$, 'cancelled'),
+                                                      (select last_offset from queen.log_partition_v1(pg_temp.jobs($1))), p_running => false, p_hash => null)$$, 'cancelled'),
     ('a step of cancelling the backlog', $$select changed from queen.job_step_v1('cancel', pg_temp.queue($1), 'g', 'ready', null, null, null)$$, '1000'),
     ('a step of running the retries', $$select changed from queen.job_step_v1('run', pg_temp.queue($1), 'g', 'retrying', null, null, null)$$, '60');
 
@@ -102,7 +102,7 @@ begin
     return query
     select a || ' of ' || s, pg_temp.reads(format(c_step, a, s, -1), p_queue, '1000')
     from (values ('cancel', 'scheduled'), ('cancel', 'retrying'), ('run', 'retrying')) as v (a, s);
-    perform queen.job_cancel_v1(queen.job_group_v1(pg_temp.queue(p_queue), 'g'), pg_temp.jobs(p_queue), v_offsets);
+    perform queen.job_cancel_v1(queen.job_group_v1(pg_temp.queue(p_queue), 'g'), pg_temp.jobs(p_queue), v_offsets, p_state => null);
     return query select 'cancel of ready', pg_temp.reads(format(c_step, 'cancel', 'ready', p_count - 1), p_queue, '1000');
 end $$;
 select cmp_ok(l.reads, '<=', 1.2 * s.reads, 'a step of a ' || what || ' jobs reads as much with four times the jobs')
@@ -126,7 +126,7 @@ select queen.job_step_v1('run', pg_temp.queue('outage'), 'g', 'retrying', null, 
 select is(queen.job_counts_v2(pg_temp.queue('outage'), 'g', 100)::text, '(0,108,3,0,,0,0,{ready})', 'due retries have the limit too');
 
 select pg_temp.configure('held', '{"profile": "jobs", "delayedProcessing": 3600}'), pg_temp.add('held', 'h', 1) \g /dev/null
-select is((queen.job_act_v1('run', pg_temp.queue('held'), null, 'log', pg_temp.jobs('held'), 0)).state,
+select is((queen.job_act_v1('run', pg_temp.queue('held'), null, 'log', pg_temp.jobs('held'), 0, p_running => false, p_hash => null)).state,
           'scheduled', 'a job that delayedProcessing holds stays scheduled');
 
 vacuum analyze;
@@ -145,7 +145,7 @@ select pg_temp.make('race'), pg_temp.add('race', 'a', 1), pg_temp.pop('race', 'w
 select pg_temp.do('a', 'begin') \g /dev/null
 select pg_temp.on('a', $$select count(*)::text from queen.log_pop_multi_v1('{race}', '{null}', '{g}', '{1}', '{1}', '{600}',
                                                      '{w2}', '{false}', '{all}', '{""}')$$) \g /dev/null
-select pg_temp.send('b', format($$select (changed, state)::text from queen.job_act_v1('cancel', %L, 'g', 'log', %L, 1)$$,
+select pg_temp.send('b', format($$select (changed, state)::text from queen.job_act_v1('cancel', %L, 'g', 'log', %L, 1, p_running => false, p_hash => null)$$,
                                 pg_temp.queue('race'), pg_temp.jobs('race'))) \g /dev/null
 select ok(pg_temp.blocked('b'), 'a cancel waits for the pop');
 select pg_temp.do('a', 'commit') \g /dev/null
@@ -153,17 +153,17 @@ select is(pg_temp.fetch('b'), '(0,running)', 'and then finds the job running');
 
 -- Jobs that were cancelled before the queue had a group.
 select pg_temp.make('early'), pg_temp.add('early', 'e', 3), pg_temp.upkeep() \g /dev/null
-select queen.job_act_v1('cancel', pg_temp.queue('early'), null, 'log', pg_temp.jobs('early'), 1), pg_temp.upkeep(), queen.jobs_purge_v1(100) \g /dev/null
+select queen.job_act_v1('cancel', pg_temp.queue('early'), null, 'log', pg_temp.jobs('early'), 1, p_running => false, p_hash => null), pg_temp.upkeep(), queen.jobs_purge_v1(100) \g /dev/null
 select is((select pending from queen.queue_load_v1(array[pg_temp.queue('early')])), 2::bigint, 'are not pending in a quiet queue');
 select pg_temp.pop('early', 'w') \g /dev/null
-select is((queen.job_act_v1('cancel', pg_temp.queue('early'), null, 'log', pg_temp.jobs('early'), 2)).changed, null,
+select is((queen.job_act_v1('cancel', pg_temp.queue('early'), null, 'log', pg_temp.jobs('early'), 2, p_running => false, p_hash => null)).changed, null,
           'a cancel that has missed the first group changes nothing');
-select queen.queue_clear_v2('early', '', '', null), queen.jobs_purge_v1(100) \g /dev/null
+select queen.queue_clear_v2('early', '', '', null, p_counts => true), queen.jobs_purge_v1(100) \g /dev/null
 select is((select count(*) from queen.log_jobs where group_id = 0), 0::bigint, 'their rows go with their messages');
 select pg_temp.make('huge'), pg_temp.add('huge', 'h', 1) \g /dev/null
 insert into queen.log_jobs (group_id, partition_id, "offset", due_at) select 0, k.id, n, 'infinity'
 from (select pg_temp.jobs('huge') offset 0) as k (id), generate_series(1, 100000) as n;
-select throws_like($$select queen.job_act_v1('cancel', pg_temp.queue('huge'), null, 'log', pg_temp.jobs('huge'), 0)$$,
+select throws_like($$select queen.job_act_v1('cancel', pg_temp.queue('huge'), null, 'log', pg_temp.jobs('huge'), 0, p_running => false, p_hash => null)$$,
                    'consumerGroup is required: at most 100000 jobs%', 'and they are limited');
 
 select queen.job_step_v1('cancel', pg_temp.queue('small'), null, 'scheduled', null, null, null) \g /dev/null
@@ -172,7 +172,7 @@ select queen.jobs_purge_v1(100) \g /dev/null
 select is(array[pg_temp.find('small', 't1'), pg_temp.find('small', 't2')], '{cancelled,null}', 'a cancelled timer is kept until its time');
 
 -- Replays of three cleared messages and of a stored one. No retention reaches the former.
-select pg_temp.make('copies'), pg_temp.add('copies', 'a', 3), pg_temp.pop('copies', 'w'), queen.queue_clear_v2('copies', '', '', null),
+select pg_temp.make('copies'), pg_temp.add('copies', 'a', 3), pg_temp.pop('copies', 'w'), queen.queue_clear_v2('copies', '', '', null, p_counts => true),
        pg_temp.add('copies', 'b', 1) \g /dev/null
 insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, created_at, copied_at, blob)
 select queen.log_group_id_v1(pg_temp.queue('copies'), 'g'), pg_temp.jobs('copies'), v.*, '2020-01-01', '2020-01-01', 'x'

@@ -15,7 +15,7 @@ select is(array(select pg_temp.pop('q', 'again' || n, 1) from generate_series(1,
 \o /dev/null
 select queen.job_ack_v1(:'jobs', 'g', 'again1', '{0}', '{null}', '{retry}', null, null, p_unstarted => '{t}');
 select queen.log_pop_return_v1('{}', 'g', 'again2');
-select queen.job_cancel_v1(g, :'jobs', '{0,1,3}') from queen.log_groups g;
+select queen.job_cancel_v1(g, :'jobs', '{0,1,3}', p_state => null) from queen.log_groups g;
 \o
 select is(queen.jobs_cancelled_between_v1(q.id, '-infinity', clock_timestamp()), 2::bigint,
           'the roll-up does not take them for completed jobs after a cancel')

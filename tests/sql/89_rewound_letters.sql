@@ -33,10 +33,10 @@ select pg_temp.fill('slow', 60) \g /dev/null
 select is(pg_temp.settles('select queen.jobs_purge_v1(1000)'), 10::bigint, 'a step of the keeper visits a bounded number of cursors');
 select is(pg_temp.settles($$select queen.dlq_read_v2((select id from pg_temp.letters('slow') limit 1), null, null)$$), 1::bigint,
           'the replay of one dead letter visits its own');
-select is(pg_temp.settles($$select queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 5)$$), 5::bigint, 'a step of a replay visits its own');
+select is(pg_temp.settles($$select queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 5, p_cause => '', p_start_at => null, p_each => false)$$), 5::bigint, 'a step of a replay visits its own');
 
 update queen.log_consumers set committed = 0 where partition_id in (select partition_id from pg_temp.letters('slow') limit 12);
-select is(array(select id from queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 5) where payload is not null),
+select is(array(select id from queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 5, p_cause => '', p_start_at => null, p_each => false) where payload is not null),
           (select (array_agg(id))[cardinality(array_agg(id)) - 47 : cardinality(array_agg(id)) - 43] from pg_temp.letters('slow')),
           'and passes any number of jobs that have succeeded');
 update queen.log_consumers set committed = 0 where partition_id in (select partition_id from pg_temp.letters('slow') offset 47);
@@ -44,9 +44,9 @@ select queen.jobs_purge_v1(1000) from generate_series(1, 6) \g /dev/null
 select is((select count(*) from pg_temp.letters('slow')), 47::bigint, 'the steps of the keeper reach the last cursor');
 
 update queen.log_consumers set committed = 0 where partition_id in (select partition_id from pg_temp.letters('slow') offset 44);
-select is((select replayable from queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 0)), 44::bigint, 'a dry run counts no job that has succeeded');
+select is((select replayable from queen.dlq_replay_plan_v2('slow', '', '', null, null, '', 0, p_cause => '', p_start_at => null, p_each => false)), 44::bigint, 'a dry run counts no job that has succeeded');
 select pg_temp.fill('other', 2) \g /dev/null
-select is(pg_temp.settles($$select queen.dlq_replay_plan_v2('other', '', '', null, null, '', 0)$$), 2::bigint, 'and visits only the cursors of its queue');
+select is(pg_temp.settles($$select queen.dlq_replay_plan_v2('other', '', '', null, null, '', 0, p_cause => '', p_start_at => null, p_each => false)$$), 2::bigint, 'and visits only the cursors of its queue');
 
 -- The dead job's message outlasts the first step of a clear.
 select pg_temp.configure('cleared', '{"profile": "jobs"}') \g /dev/null

@@ -74,12 +74,12 @@ create function pg_temp.delay(p_id uuid default gen_random_uuid()) returns boole
     select count(*) = 1
     from queen.log_push_delayed_v1('{later}', '{p}', '{0}', '{""}', '{-1}', '{""}', p_id, null, null, null, null,
         null, null, null, null, 0, '{push}', '{later}', array[p_id::text], '{p}', '{1}', array[p_id::text::bytea],
-        array[p_id], array[pg_temp.hash(p_id::text)], '{x}', true) $$;
+        array[p_id], array[pg_temp.hash(p_id::text)], '{x}', true, p_timer_flows => null) $$;
 select pg_temp.push('later', 'p', '{first}'), count(pg_temp.delay()) from generate_series(1, 49) \g /dev/null
 select ok(read <= 5 and written = 1, format('a delayed push beside 49 others reads %s rows, writes %s', read, written))
 from pg_temp.cost('select pg_temp.delay()');
 select cmp_ok(read, '<=', 8 * 50, 'a fire reads a few rows for each timer')
-from pg_temp.cost('select fired = 50 from queen.log_timers_fire_v2(100) where queue is null');
+from pg_temp.cost('select fired = 50 from queen.log_timers_fire_v2(100, p_ahead_ms => null) where queue is null');
 
 -- The outbox
 set constraints all immediate;
@@ -87,9 +87,9 @@ select count(queen.push('later', 'p', '1'::json)) from generate_series(1, 50) \g
 select cmp_ok(read, '<=', 8 * 50, 'a drain reads a few rows for each message')
 from pg_temp.cost($$
     select s.status = 1 and cardinality(o.ids) = 50
-    from (select array_agg(id), string_agg(pg_temp.hash(id::text), '') from queen.outbox_read_v1()) o (ids, hashes),
+    from (select array_agg(id), string_agg(pg_temp.hash(id::text), '') from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20)) o (ids, hashes),
          queen.outbox_store_v1('{later}', '{p}', '{50}', array[o.hashes], '{-1}', '{x}', null, false, null, null, null,
-                               null, null, null, null, null, 0, o.ids, '{}') as s$$);
+                               null, null, null, null, null, 0, o.ids, '{}', p_spread_to => null) as s$$);
 
 select * from finish();
 rollback;

@@ -36,16 +36,16 @@ vacuum queen.log_jobs;
 select ok(pg_temp.fits('few', 10) and pg_temp.fits('many', 10), 'the first push counts');
 select pg_temp.is_flat('the next', 'select pg_temp.fits($1, 10)');
 select pg_temp.is_flat('the look-up of a retry', $$select status::json ->> 'state' = 'retrying'
-    from queen.job_get_v1(pg_temp.queue($1), 'g', 'j900', 'j900', pg_temp.hash('j900'), '', null, null)$$);
+    from queen.job_get_v1(pg_temp.queue($1), 'g', 'j900', 'j900', pg_temp.hash('j900'), '', null, null, p_scanned => false)$$);
 select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000 + 30.0, 'why reads a retry once each for the queue, the group, the page and a removal')
-from (values ($$select count(*) = 21 from queen.why_queue_v1($1, '', '', 20, 0)$$)) as v (q);
+from (values ($$select count(*) = 21 from queen.why_queue_v1($1, '', '', 20, 0, p_metadata => true, p_by_cause => false, p_cause => '')$$)) as v (q);
 select cmp_ok(pg_temp.reads(q, 'many') - pg_temp.reads(q, 'few'), '<=', 4 * 3000 + 30.0, 'and no more often by cause')
-from (values ($$select count(*) = 4 from queen.why_queue_v1($1, '', '', 3, 0, p_by_cause => true)$$)) as v (q);
+from (values ($$select count(*) = 4 from queen.why_queue_v1($1, '', '', 3, 0, p_by_cause => true, p_metadata => true, p_cause => '')$$)) as v (q);
 select pg_temp.is_flat('the first page of retries', $$select array_agg(number) = '{0,1,2,null}'
-    from queen.job_page_v1(pg_temp.queue($1), 'g', '{retrying}', null, null, null, 3)$$);
+    from queen.job_page_v1(pg_temp.queue($1), 'g', '{retrying}', null, null, null, 3, p_partition => '', p_cause => '')$$);
 select pg_temp.is_flat('the first page of all jobs', $$select array_agg(number) = '{0,1,2,null}'
-    from queen.job_page_v1(pg_temp.queue($1), 'g', '{running,retrying,ready}', null, null, null, 3)$$);
-select pg_temp.is_flat('the page of ready jobs', $$select count(*) = 0 from queen.job_page_v1(pg_temp.queue($1), 'g', '{ready}', null, null, null, 3)$$);
+    from queen.job_page_v1(pg_temp.queue($1), 'g', '{running,retrying,ready}', null, null, null, 3, p_partition => '', p_cause => '')$$);
+select pg_temp.is_flat('the page of ready jobs', $$select count(*) = 0 from queen.job_page_v1(pg_temp.queue($1), 'g', '{ready}', null, null, null, 3, p_partition => '', p_cause => '')$$);
 select pg_temp.add('few', 5000, 10), pg_temp.add('many', 5000, 10) \g /dev/null
 select ok(not pg_temp.fits('many', 1), 'what was pushed since counts');
 update queen.queue_sizes set shared_until = 'infinity';
@@ -53,7 +53,7 @@ select pg_temp.is_flat('a repeated refusal', 'select not pg_temp.fits($1, 1)');
 update queen.queue_sizes set shared_until = now();
 delete from queen.log_jobs where "offset" < 5;
 select ok(pg_temp.fits('many', 5) and not pg_temp.fits('many', 6), 'a later one counts again');
-select queen.group_seek_v2('g', 'many', null, false, '2000-01-01') \g /dev/null
+select queen.group_seek_v2('g', 'many', null, false, '2000-01-01', p_ids => '', p_offset => null) \g /dev/null
 select ok(not pg_temp.fits('many', 1), 'so does a push after a seek back');
 
 create function pg_temp.finish_jobs(p_queue text, p_count int) returns void language sql as $$
@@ -65,13 +65,13 @@ create function pg_temp.finish_jobs(p_queue text, p_count int) returns void lang
 select pg_temp.finish_jobs('few done', 120), pg_temp.finish_jobs('many done', 480) \g /dev/null
 vacuum queen.log_jobs, queen.log_partitions;
 select pg_temp.is_flat('the look-up of the oldest finished job', $$select history ~ 'completed'
-    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
+    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null, p_scanned => false)$$);
 update queen.job_attempts set outcome = 'failed' where "offset" = 1;
 insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, attempts, hash)
 select g.id, queen.job_partition_of_v1(g.queue_id), 1, now() + interval '1 hour', now(), 1, pg_temp.hash('j1')
 from queen.log_groups g where g.queue_id in (pg_temp.queue('few done'), pg_temp.queue('many done'));
 select pg_temp.is_flat('the same behind an old retry', $$select history ~ 'completed'
-    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null)$$);
+    from queen.job_get_v1(pg_temp.queue($1 || ' done'), 'g', 'j0', 'j0', pg_temp.hash('j0'), '', null, null, p_scanned => false)$$);
 
 create function pg_temp.claim(p_queue text, p_key int, p_id text) returns text language sql as $$
     select convert_from((queen.job_key_claim_v1(p_queue, p_key::text::bytea, pg_temp.hash(p_id), p_id::bytea, gen_random_uuid(), now(), false)).txn, 'UTF8') $$;
@@ -97,7 +97,7 @@ create function pg_temp.due(p_queue text, p_count int, p_ago interval, p_bytes i
     select p_queue, n, 'p', t.at, t.at, '', gen_random_uuid(), pg_temp.hash(n::text), rpad(n::text, p_bytes)::bytea, now(), now()
     from generate_series(1, p_count) as n, lateral (select now() - p_ago + n * interval '1 ms') as t (at) $$;
 create function pg_temp.left_after(p_batches int) returns text language sql as $$
-    select queen.log_timers_fire_v2(100) from generate_series(1, p_batches);
+    select queen.log_timers_fire_v2(100, p_ahead_ms => null) from generate_series(1, p_batches);
     select string_agg(distinct queue, ' ') from queen.log_timers $$;
 select setseed(0), pg_temp.due('flood', 2000, '1 hour', 5), count(pg_temp.due('q' || n, 1, '1 s', 5)) from generate_series(1, 70) as n \g /dev/null
 select is(pg_temp.left_after(3), 'flood', 'the timers of other queues pass a flood');

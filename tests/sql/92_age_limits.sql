@@ -10,7 +10,7 @@ create temp table cases (queue, partition, options) as values
     ('fetched', 'p', '{"maxWaitTimeSeconds": 240}');
 create function pg_temp.findings() returns text language sql as $$
     select string_agg(concat_ws(' ', f ->> 'queue', f ->> 'state', f ->> 'count'), ', ' order by f ->> 'queue')
-    from json_array_elements(queen.attention_v1(100, 0)::json -> 'findings') as f $$;
+    from json_array_elements(queen.attention_v1(100, 0, p_by_cause => false)::json -> 'findings') as f $$;
 create function pg_temp.pass(p_time interval) returns void language sql as $$
     select pg_temp.age(queue, partition, p_time) from cases;
     select queen.log_retention_expired_v1(100, 100) from cases; -- a step may end after one partition
@@ -31,7 +31,7 @@ select pg_temp.push('ordered', 'p', '{c}') \g /dev/null
 select is(pg_temp.findings(), 'jobs no_consumer 2, ordered no_consumer 3, retention no_consumer 2, stopped expired_unread 2',
           'and still count');
 select matches(s.findings::text, 'no_consumer', 'also in why')
-from queen.queues q, queen.why_summary_v1(q) as s where q.name = 'jobs';
+from queen.queues q, queen.why_summary_v1(q, p_retries => false) as s where q.name = 'jobs';
 select is(count(*), 3::bigint, 'the metric passes the threshold of its alert')
 from queen.stats s, jsonb_each_text(s.value) as e where s.topic = 'no_consumer' and e.value::numeric > 300;
 

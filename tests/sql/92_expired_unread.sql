@@ -60,7 +60,7 @@ select queen.job_copies_expire_v1(100) \g /dev/null
 select is(pg_temp.losses('copies'), 'g 1', 'and is lost when it reaches the limit itself');
 
 \o /dev/null
-select pg_temp.delete_group('g', 'copies', true), queen.queue_delete_v2('later', '', '', '');
+select pg_temp.delete_group('g', 'copies', true), queen.queue_delete_v2('later', '', '', '', p_force => false);
 select queen.queue_metrics_rollup_v1(0);
 \o
 select is(count(*), 4::bigint, 'the roll-up forgets deleted groups and queues')

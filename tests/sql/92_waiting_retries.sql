@@ -68,7 +68,7 @@ select pg_temp.is_exact('new failures', 'select pg_temp.fail(7)', true);
 select pg_temp.is_exact('a completion', $$select pg_temp.settle('running', 10, 'completed')$$, true);
 select pg_temp.is_exact('a nack', $$select pg_temp.settle('running', 11, 'failed')$$, true);
 select pg_temp.is_exact('an ack of a waiting retry', $$select pg_temp.settle('', 20, 'completed')$$);
-select pg_temp.is_exact('a cancel', $$select queen.job_cancel_v1(pg_temp.g(), pg_temp.jobs(), '{21}')$$);
+select pg_temp.is_exact('a cancel', $$select queen.job_cancel_v1(pg_temp.g(), pg_temp.jobs(), '{21}', p_state => null)$$);
 select pg_temp.is_exact('a run', $$select queen.job_run_v1(pg_temp.g(), pg_temp.jobs(), '{22}')$$);
 select pg_temp.is_exact('the delivery of a retry', $$select pg_temp.pop('q', 'again', 1, 1)$$, true);
 select pg_temp.is_exact('retention', 'select queen.log_retention_cut_v1(pg_temp.jobs(), now(), null, 1)');

@@ -19,10 +19,10 @@ begin
         analyze queen.log_timers;
     end if;
     batches := pg_temp.rows_read();
-    assert (select sum(f.fired) = 300 from generate_series(100, 105) as size, queen.log_timers_fire_v2(size) as f where f.queue is null);
+    assert (select sum(f.fired) = 300 from generate_series(100, 105) as size, queen.log_timers_fire_v2(size, p_ahead_ms => null) as f where f.queue is null);
     batches := pg_temp.rows_read() - batches;
     page := pg_temp.rows_read();
-    assert (select count(*) = 10 from queen.job_page_v1(v_group.queue_id, 'g', '{scheduled}', null, null, null, 10) where status is not null);
+    assert (select count(*) = 10 from queen.job_page_v1(v_group.queue_id, 'g', '{scheduled}', null, null, null, 10, p_partition => '', p_cause => '') where status is not null);
     page := pg_temp.rows_read() - page;
     raise sqlstate 'QT000';
 exception when sqlstate 'QT000' then

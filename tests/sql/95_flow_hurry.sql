@@ -8,7 +8,7 @@ create or replace function queen.flows_interval_v1() returns interval language s
     select interval '1 hour' $$;
 -- A round as the keeper runs it.
 \set round 'select concat(fired, $$ fired$$, case when prompt_us is not null then $$, hurries$$ end)'
-\set round :round ' from queen.log_timers_fire_v2(100, p_pace_ms => 100) where queue is null'
+\set round :round ' from queen.log_timers_fire_v2(100, p_pace_ms => 100, p_ahead_ms => null) where queue is null'
 -- Lets time pass for the session.
 create function pg_temp.wait(p_time interval) returns void language sql as $$
     select set_config(name, (nullif(current_setting(name, true), '')::numeric - extract(epoch from p_time))::text,

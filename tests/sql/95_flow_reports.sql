@@ -30,9 +30,9 @@ insert into calls values
                           from queen.job_flow_page_v1('q', '', '', 50)$$, '50{"held": 10000, "open": 0, "failed": 0, "atLeast": ["held"]}'),
     ('its last page', $$select count(source) from queen.job_flow_page_v1('q', 'held', 'held.1.9999999999999999.' || repeat('0', 32), 50)$$, '0'),
     ('a failure without a queue', $$select txn = 'member' from queen.job_flow_page_v1('qz1', 'failed', '', 50) offset 1$$, 'true'),
-    ('a page of held jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{held}', null, null, null, 50)
+    ('a page of held jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{held}', null, null, null, 50, p_partition => '', p_cause => '')
                               where status ~ 'waitsFor'$$, '50'),
-    ('a page of scheduled jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{scheduled}', null, null, null, 50)$$, '3'),
+    ('a page of scheduled jobs', $$select count(source) from queen.job_page_v1(pg_temp.queue('q'), null, '{scheduled}', null, null, null, 50, p_partition => '', p_cause => '')$$, '3'),
     ('the counts', $$select scheduled from queen.job_counts_v1(pg_temp.queue('q'), null)$$, '3'),
     ('the delayed messages of SQS', $$select queen.sqs_queue_describe_v1('q', '["All"]')::json ->> 'ApproximateNumberOfMessagesDelayed'$$, '10003'),
     ('the depth', $$select queen.queue_depth_v1('q', '', 1, 0)::json ->> 'held'$$, '10000'),
@@ -41,8 +41,8 @@ insert into calls values
     ('the page of timers', $$select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'jt1', 50)$$, 'jt2 jt3'),
     ('the list of all timers', $$select json_array_length(queen.timers_list_v1('', '', '', '', 50)::json -> 'timers')$$, '3'),
     ('the count of timers', $$select queen.log_timers_count_v1('q', 'j')$$, '3'),
-    ('why', $$select entry::json #>> '{findings,0,flowKey}' from queen.why_queue_v1('q', '', '', 5, 0)$$, 'qz1'),
-    ('attention', $$select jsonb_path_query_array(queen.attention_v1(10, 0)::jsonb, '$.findings[*].state')$$, '["flow_blocked"]'),
+    ('why', $$select entry::json #>> '{findings,0,flowKey}' from queen.why_queue_v1('q', '', '', 5, 0, p_metadata => true, p_by_cause => false, p_cause => '')$$, 'qz1'),
+    ('attention', $$select jsonb_path_query_array(queen.attention_v1(10, 0, p_by_cause => false)::jsonb, '$.findings[*].state')$$, '["flow_blocked"]'),
     ('the last look of a runner without flows', $$select queen.job_flows_releasing_v1('plain', 'g')$$, 'false');
 
 create function pg_temp.buffers(p_sql text) returns numeric language plpgsql as $$

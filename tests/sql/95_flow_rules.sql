@@ -51,7 +51,7 @@ begin
 end $$;
 select pg_temp.replay('acked'), pg_temp.replay('cleared') \g /dev/null
 select is(pg_temp.states('acked1'), 'open', 'a replay opens a job whose message is gone');
-select pg_temp.complete('acked'), queen.queue_clear_v2('cleared', '', '', 50), pg_temp.rounds() \g /dev/null
+select pg_temp.complete('acked'), queen.queue_clear_v2('cleared', '', '', 50, p_counts => true), pg_temp.rounds() \g /dev/null
 select is(pg_temp.states('acked1'), null, 'its completion counts without history, as does that of another group');
 select is(pg_temp.states('cleared1'), 'failed', 'but a clear fails it');
 
@@ -117,7 +117,7 @@ select pg_temp.add('walk', 'noise', 1, 300, '{"concurrency": 1}'), queen.flow_jo
 select pg_temp.job_queue('two'), pg_temp.pop('two', 'w', p_group => 'h');
 select pg_temp.add('two', 'two', 1, 1, '{}'), pg_temp.start('two'), pg_temp.complete('two');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", error) values (pg_temp.jobs('two'), 'h', 0, 'broke');
-select pg_temp.add('two', 'sought', 1, 1, '{}'), pg_temp.round(), queen.group_seek_v2('h', 'two', null, true, null);
+select pg_temp.add('two', 'sought', 1, 1, '{}'), pg_temp.round(), queen.group_seek_v2('h', 'two', null, true, null, p_ids => '', p_offset => null);
 select pg_temp.delete_group('h', 'two', false);
 \o
 select is(pg_temp.states('two1'), null, 'a failure ends at once with its group');
@@ -150,7 +150,7 @@ update queen.log_timers set hash = 'x'
 where message_id = (select message_id from queen.flow_jobs where key = 'refused1');
 select $$select queen.log_timers_defer_v1('refused')
          where pg_temp.raises('select pg_temp.round()') is not null
-           and pg_temp.raises('select queen.log_timers_fire_v2(1)') is not null$$
+           and pg_temp.raises('select queen.log_timers_fire_v2(1, p_ahead_ms => null)') is not null$$
 from generate_series(1, 4) \gexec
 \o
 select is(array(select key::text from queen.flow_jobs where key in ('refused1', 'sound1') and "offset" >= 0),

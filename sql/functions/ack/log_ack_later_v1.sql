@@ -26,7 +26,7 @@ create or replace function queen.log_ack_later_v1(
     p_offsets bigint[],
     p_errors jsonb,
     p_now timestamptz,
-    p_names bytea[] default null
+    p_names bytea[]
 )
 returns jsonb
 language plpgsql

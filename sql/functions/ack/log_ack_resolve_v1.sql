@@ -31,7 +31,7 @@ create or replace function queen.log_ack_resolve_v1(
     p_leased boolean,
     p_hashes bytea[],
     p_statuses text[],
-    p_given bigint[] default null,
+    p_given bigint[],
     out signal text,
     out signal_offset bigint,
     out upto bigint,

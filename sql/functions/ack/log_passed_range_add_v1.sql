@@ -16,8 +16,8 @@ create or replace function queen.log_passed_range_add_v1(
     p_first bigint,
     p_last bigint,
     p_named bytea,
-    p_batch_start bigint default null,
-    p_batch_end bigint default null
+    p_batch_start bigint,
+    p_batch_end bigint
 )
 returns void
 language plpgsql

@@ -12,7 +12,7 @@
 -- Locks, in order: the rows FOR UPDATE ascending by (partition_id, consumer_group), those of
 --             job_renew_v2.
 create or replace function queen.log_renew_lease_v2(
-    p_worker text, p_seconds int, p_partition_ids uuid[] default null
+    p_worker text, p_seconds int, p_partition_ids uuid[]
 )
 returns table (
     renewed int, expires_at timestamptz, consumer_group text, partition_ids bytea, job_ids bytea

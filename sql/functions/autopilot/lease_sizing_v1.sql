@@ -16,7 +16,7 @@ create or replace function queen.lease_sizing_v1(
     p_claim int,
     p_head bigint,
     p_seconds int,
-    p_alone boolean default false
+    p_alone boolean
 )
 returns queen.lease_sizing
 language plpgsql stable

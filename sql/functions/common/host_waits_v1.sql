@@ -5,7 +5,7 @@
 -- Algorithm:  NOTIFY queen_hints, 'waiting' or 'listening' (app/keeper/hosts.h)
 -- Tables:     metrics_last (read)
 -- Locks:      that of NOTIFY, at commit: never called inside another transaction
-create or replace function queen.host_waits_v1(p_has_polls boolean default true)
+create or replace function queen.host_waits_v1(p_has_polls boolean)
 returns boolean
 language plpgsql
 as $$

@@ -7,7 +7,7 @@
 --             jobs_move_v1 (read)
 -- Locks:      none
 create or replace function queen.group_seek_preview_v1(
-    p_group text, p_queue text, p_partition text, p_moment timestamptz, p_offset bigint default null
+    p_group text, p_queue text, p_partition text, p_moment timestamptz, p_offset bigint
 )
 returns text
 language sql

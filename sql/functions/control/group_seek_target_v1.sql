@@ -4,7 +4,7 @@
 --             p_offset  the next offset to receive, which replaces p_moment
 -- Tables:     log_segments (read)
 create or replace function queen.group_seek_target_v1(
-    p_partition queen.log_partitions, p_moment timestamptz, p_offset bigint default null
+    p_partition queen.log_partitions, p_moment timestamptz, p_offset bigint
 )
 returns bigint
 language sql

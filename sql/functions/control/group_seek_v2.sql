@@ -26,8 +26,8 @@ create or replace function queen.group_seek_v2(
     p_partition text,
     p_to_end boolean,
     p_timestamp text,
-    p_ids text default '',
-    p_offset bigint default null,
+    p_ids text,
+    p_offset bigint,
     out cursors bigint,
     out skipped bigint,
     out redelivered bigint

@@ -13,7 +13,7 @@ create or replace function queen.lease_end_v1(
     p_queue text,
     p_partition text,
     p_dry_run boolean,
-    p_ids text default '',
+    p_ids text,
     out ended boolean,
     out redelivered bigint
 )

@@ -8,7 +8,7 @@
 -- Tables:     queues, log_catalog, log_partitions, log_consumers, log_jobs (read)
 -- Locks:      none
 create or replace function queen.lease_exhausts_v1(
-    p_group text, p_queue text, p_partition text, p_ids text default ''
+    p_group text, p_queue text, p_partition text, p_ids text
 )
 returns table (outcome text, certain boolean)
 language sql stable

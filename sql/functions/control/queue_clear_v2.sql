@@ -27,7 +27,7 @@ create or replace function queen.queue_clear_v2(
     p_partition text,
     p_from text,
     p_step int,
-    p_counts boolean default true,
+    p_counts boolean,
     p_small int default 5000,
     out cleared bigint,
     out next text,

@@ -25,7 +25,7 @@ create or replace function queen.queue_delete_v2(
     out existed boolean,
     out messages bigint,
     out timers bigint,
-    p_force boolean default false
+    p_force boolean
 )
 language plpgsql
 as $$

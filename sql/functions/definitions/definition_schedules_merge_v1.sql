@@ -11,7 +11,7 @@ create or replace function queen.definition_schedules_merge_v1(
     p_queue queen.queues,
     p_last jsonb,
     p_new queen.defined_schedule[],
-    p_is_start boolean default true
+    p_is_start boolean
 )
 returns table (kind text, subject text, schedule queen.schedules)
 language plpgsql

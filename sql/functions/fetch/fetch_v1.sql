@@ -21,10 +21,10 @@ create or replace function queen.fetch_v1(
     p_max_bytes bigint[],
     p_budget bigint,
     p_max_records int,
-    p_partition_ids uuid[] default null,
-    p_limits int[] default null,
-    p_lasts bigint[] default null,
-    p_previous_ts timestamptz[] default null
+    p_partition_ids uuid[],
+    p_limits int[],
+    p_lasts bigint[],
+    p_previous_ts timestamptz[]
 )
 returns table (
     base_offset bigint,

@@ -16,7 +16,7 @@ create or replace function queen.job_cancel_v1(
     p_group queen.log_groups,
     p_partition_id uuid,
     p_offsets bigint[],
-    p_state text default null,
+    p_state text,
     p_running boolean default false
 )
 returns bigint

@@ -21,7 +21,7 @@ create or replace function queen.job_get_v1(
     p_partition text,
     p_offset bigint,
     p_found uuid,
-    p_scanned boolean default false
+    p_scanned boolean
 )
 returns table (
     source text,

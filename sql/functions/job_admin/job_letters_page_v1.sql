@@ -5,7 +5,7 @@
 -- Tables:     log_dlq (read)
 -- Locks:      none
 create or replace function queen.job_letters_page_v1(
-    p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int, p_only uuid[] default null
+    p_group queen.log_groups, p_id uuid, p_number bigint, p_limit int, p_only uuid[]
 )
 returns table (id uuid, number bigint)
 language plpgsql stable

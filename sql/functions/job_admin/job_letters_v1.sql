@@ -17,7 +17,7 @@ create or replace function queen.job_letters_v1(
     p_offset bigint,
     p_one boolean,
     p_before bigint,
-    p_cause text default ''
+    p_cause text
 )
 returns table (
     id uuid,

@@ -17,8 +17,8 @@ create or replace function queen.job_page_v1(
     p_id uuid,
     p_number bigint,
     p_limit int,
-    p_partition text default '',
-    p_cause text default ''
+    p_partition text,
+    p_cause text
 )
 returns table (
     source text,

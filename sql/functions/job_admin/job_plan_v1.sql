@@ -11,8 +11,8 @@ create or replace function queen.job_plan_v1(
     p_queue_id uuid,
     p_group text,
     p_state text,
-    p_action text default 'run',
-    p_cause text default '',
+    p_action text,
+    p_cause text,
     out jobs bigint,
     out skipped bigint
 )

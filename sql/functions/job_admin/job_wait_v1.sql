@@ -25,8 +25,8 @@ create or replace function queen.job_wait_v1(
     inout id uuid,
     inout number bigint,
     inout p_from bigint,
-    inout p_since bigint default null,
-    inout followed text default null,
+    inout p_since bigint,
+    inout followed text,
     out ended boolean,
     out partition text
 )

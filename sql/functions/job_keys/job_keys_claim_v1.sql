@@ -16,7 +16,7 @@ create or replace function queen.job_keys_claim_v1(
     p_txns bytea[],
     p_message_ids uuid[],
     p_delays_us bigint[],
-    p_patient boolean default true
+    p_patient boolean
 )
 returns table (
     ordinal int, leader int, digest bytea, message_id uuid, txn bytea, log_offset bigint

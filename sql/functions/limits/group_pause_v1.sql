@@ -5,7 +5,7 @@
 -- Tables:     queues (update)
 -- Locks:      the queues row FOR NO KEY UPDATE, for which no push or claim waits
 create or replace function queen.group_pause_v1(
-    p_group text, p_queue text, p_paused boolean, p_dry_run boolean default false
+    p_group text, p_queue text, p_paused boolean, p_dry_run boolean
 )
 returns boolean
 language plpgsql

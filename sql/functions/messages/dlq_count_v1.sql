@@ -13,7 +13,7 @@ create or replace function queen.dlq_count_v1(
     p_from timestamptz,
     p_to timestamptz,
     p_reason text,
-    p_cause text default ''
+    p_cause text
 )
 returns bigint
 language plpgsql stable

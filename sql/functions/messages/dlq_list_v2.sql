@@ -17,7 +17,7 @@ create or replace function queen.dlq_list_v2(
     p_reason text,
     p_limit int,
     p_offset int,
-    p_cause text default ''
+    p_cause text
 )
 returns table (
     id uuid,

@@ -13,7 +13,7 @@ create or replace function queen.dlq_purge_v2(
     p_to timestamptz,
     p_reason text,
     p_limit int,
-    p_cause text default ''
+    p_cause text
 )
 returns bigint
 language plpgsql

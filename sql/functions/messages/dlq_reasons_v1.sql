@@ -17,8 +17,8 @@ create or replace function queen.dlq_reasons_v1(
     p_reason text,
     p_limit int,
     p_offset int,
-    p_cause text default '',
-    p_by_cause boolean default false
+    p_cause text,
+    p_by_cause boolean
 )
 returns text
 language plpgsql stable

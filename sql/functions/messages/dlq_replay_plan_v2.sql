@@ -37,9 +37,9 @@ create or replace function queen.dlq_replay_plan_v2(
     p_to timestamptz,
     p_reason text,
     p_limit int,
-    p_cause text default '',
-    p_start_at uuid default null,
-    p_each boolean default false
+    p_cause text,
+    p_start_at uuid,
+    p_each boolean
 )
 returns table (
     replayable bigint,

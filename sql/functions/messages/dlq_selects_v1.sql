@@ -10,7 +10,7 @@ create or replace function queen.dlq_selects_v1(
     p_from timestamptz,
     p_to timestamptz,
     p_reason text,
-    p_cause text default ''
+    p_cause text
 )
 returns boolean
 language sql immutable

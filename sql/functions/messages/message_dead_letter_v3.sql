@@ -33,7 +33,7 @@ create or replace function queen.message_dead_letter_v3(
     p_error text,
     p_group text,
     p_end_lease boolean,
-    p_ids text default '',
+    p_ids text,
     out refusal text,
     out redelivered bigint
 )

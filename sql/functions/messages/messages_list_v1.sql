@@ -13,7 +13,7 @@
 -- Locks:      none
 create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
                                        p_status text, p_from timestamptz, p_to timestamptz,
-                                       p_limit int, p_offset int, p_to_offset bigint default null)
+                                       p_limit int, p_offset int, p_to_offset bigint)
 returns table (partition_id uuid, partition text, queue text, namespace text, task text, priority int,
                base_offset bigint, "offset" bigint, created_at timestamptz, status text, consumed_by int, total_groups int,
                lease_expires_at timestamptz, blob bytea, facts text)

@@ -7,7 +7,7 @@
 -- Tables:     outbox, queues, system_state (read), those of job_queue_create_v1
 -- Locks:      new queues by name
 create or replace function queen.outbox_read_v1(
-    p_most_rows int default 1000, p_most_bytes int default 8 << 20
+    p_most_rows int, p_most_bytes int
 )
 returns table (
     id bigint,

@@ -31,7 +31,7 @@ create or replace function queen.outbox_store_v1(
     p_tell int,
     p_ids bigint[],
     p_repeats bigint[],
-    p_spread_to text[] default null
+    p_spread_to text[]
 )
 returns setof queen.push_result
 language plpgsql

@@ -16,11 +16,11 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_budget int, p_max_partitions int,
                                                      p_lease_seconds int, p_worker text,
                                                      p_auto_ack boolean, p_sub_mode text, p_sub_from text,
-                                                     p_conflate boolean default null,
-                                                     p_width int default null, p_most_bytes int default null,
-                                                     p_cut_bytes int default null, p_chosen text default null,
-                                                     p_retry_width int default 1, p_queues text[] default null,
-                                                     p_skipped text[] default null)
+                                                     p_conflate boolean,
+                                                     p_width int, p_most_bytes int,
+                                                     p_cut_bytes int, p_chosen text,
+                                                     p_retry_width int, p_queues text[],
+                                                     p_skipped text[])
 returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan

@@ -29,8 +29,8 @@ create or replace function queen.log_pop_list_v1(
     p_cut_bytes int,
     p_chosen text[],
     p_retry_widths int[],
-    p_must_exist boolean[] default null,
-    p_one_in_order boolean[] default null
+    p_must_exist boolean[],
+    p_one_in_order boolean[]
 )
 returns setof queen.pop_result
 language plpgsql

@@ -16,7 +16,7 @@
 -- Tables:     those of log_pop_wait_v1 and job_group_is_idle_v1
 -- Locks:      those of log_pop_wait_v1
 create or replace function queen.log_pop_ready_v1(p_queues text[], p_groups text[], p_limit int,
-                                                  p_after timestamptz[] default null)
+                                                  p_after timestamptz[])
 returns table (ordinal int, ready uuid[], next_ms int, reached timestamptz)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan

@@ -13,7 +13,7 @@
 create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_partition_ids uuid[],
                                                          p_groups text[], p_lease_seconds int[],
                                                          p_workers text[], p_auto_ack boolean[],
-                                                         p_most_bytes int default null, p_cut_bytes int default null)
+                                                         p_most_bytes int, p_cut_bytes int)
 returns table (claim int, rank bigint, queue text, partition_id uuid, partition text, batch_end bigint,
                lease_seconds int, attempt int, base_offset bigint, start_idx int, take int,
                created_at timestamptz, blob bytea, conflated int, last_error text)

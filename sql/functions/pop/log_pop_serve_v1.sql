@@ -32,7 +32,7 @@
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of log_pop_limited_v1: never waits.
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
-                                                  p_auto_ack boolean[], p_queues text[] default null,
+                                                  p_auto_ack boolean[], p_queues text[],
                                                   p_most_bytes int default null, p_cut_bytes int default null,
                                                   p_caps int[] default null, p_chosen text[] default null)
 returns setof queen.served_segment

@@ -7,7 +7,7 @@ create or replace function queen.pop_job_cursors_v1(
     p_groups text[],
     p_registered boolean[],
     p_conflation boolean[],
-    p_named boolean[] default null
+    p_named boolean[]
 )
 returns table (id uuid, partition text, name text, claims int[], named boolean)
 language sql stable

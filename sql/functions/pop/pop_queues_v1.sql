@@ -14,7 +14,7 @@ create or replace function queen.pop_queues_v1(
     out p_waits int[],
     out p_job_ids uuid[],
     out p_restricted int[],
-    p_must_exist boolean[] default null
+    p_must_exist boolean[]
 )
 language plpgsql
 as $$

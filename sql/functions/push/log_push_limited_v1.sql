@@ -36,8 +36,8 @@ create or replace function queen.log_push_limited_v1(
     p_limit_counts int[],
     p_limit_requests int[],
     p_limit_acked_by int[],
-    p_expected bigint[] default null,
-    p_expected_ids uuid[] default null
+    p_expected bigint[],
+    p_expected_ids uuid[]
 )
 returns setof queen.push_result
 language plpgsql

@@ -15,7 +15,7 @@ create or replace function queen.log_store_pieces_v1(
     p_request_id uuid,
     p_hashes bytea,
     p_blob bytea,
-    p_epoch bigint default 0
+    p_epoch bigint
 )
 returns boolean
 language plpgsql

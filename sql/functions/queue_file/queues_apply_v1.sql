@@ -34,7 +34,7 @@ create or replace function queen.queues_apply_v1(
     p_matched_at timestamptz[],
     p_override boolean,
     p_dry_run boolean,
-    p_same_at timestamptz[] default null
+    p_same_at timestamptz[]
 )
 returns table (
     queue_name text,

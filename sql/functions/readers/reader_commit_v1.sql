@@ -43,7 +43,7 @@ create or replace function queen.reader_commit_v1(
     p_judged int[],
     p_duplicates bigint,
     p_left_out bigint,
-    p_condition_version int default null
+    p_condition_version int
 )
 returns setof queen.push_result
 language plpgsql

@@ -6,7 +6,7 @@
 -- Tables:     schedules (delete)
 -- Locks:      its row
 create or replace function queen.schedule_delete_v1(
-    p_queue text, p_key text, p_if_match text default '', p_if_none_match text default ''
+    p_queue text, p_key text, p_if_match text, p_if_none_match text
 )
 returns boolean
 language plpgsql

@@ -14,7 +14,7 @@ create or replace function queen.search_groups_v1(
     p_offset bigint,
     p_created_at timestamptz,
     p_limit int,
-    p_scheduled boolean default false,
+    p_scheduled boolean,
     out groups text,
     out more boolean
 )

@@ -22,7 +22,7 @@ create or replace function queen.search_sources_v1(
     p_log_start bigint,
     p_below bigint,
     p_hash bytea,
-    p_group_ids bigint[] default '{}'
+    p_group_ids bigint[]
 )
 returns table (
     base_offset bigint,

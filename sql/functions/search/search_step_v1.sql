@@ -35,7 +35,7 @@ create or replace function queen.search_step_v1(
     p_below bigint,
     p_hash bytea,
     p_bytes int,
-    p_replays boolean default false
+    p_replays boolean
 )
 returns table (
     round int,

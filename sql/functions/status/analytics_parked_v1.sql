@@ -9,7 +9,7 @@
 -- Tables:     queues, parked_minute (read)
 -- Locks:      none
 create or replace function queen.analytics_parked_v1(
-    p_from text, p_to text, p_queue text, p_limit int, p_offset int, p_hosts boolean default null
+    p_from text, p_to text, p_queue text, p_limit int, p_offset int, p_hosts boolean
 )
 returns text
 language sql stable

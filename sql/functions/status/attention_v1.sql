@@ -14,7 +14,7 @@
 --             why_no_retry_pause_v1, why_readers_stuck_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(
-    p_limit int, p_offset int, p_by_cause boolean default false
+    p_limit int, p_offset int, p_by_cause boolean
 )
 returns text
 language plpgsql stable

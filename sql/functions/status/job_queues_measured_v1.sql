@@ -10,10 +10,10 @@
 create or replace function queen.job_queues_measured_v1(
     p_queue_ids uuid[],
     p_limit int,
-    p_offset int default 0,
-    p_sort text default '',
-    p_dead bigint[] default '{}',
-    p_failing bigint[] default '{}'
+    p_offset int,
+    p_sort text,
+    p_dead bigint[],
+    p_failing bigint[]
 )
 returns json
 language sql stable

@@ -17,11 +17,11 @@
 create or replace function queen.jobs_overview_v1(
     p_queue text,
     p_limit int,
-    p_search text default '',
-    p_sort text default '',
-    p_running_offset int default 0,
-    p_errors_offset int default 0,
-    p_queues_offset int default 0
+    p_search text,
+    p_sort text,
+    p_running_offset int,
+    p_errors_offset int,
+    p_queues_offset int
 )
 returns table (list int, entry text, blob bytea, index int, txn bytea, progress bytea)
 language plpgsql stable

@@ -12,7 +12,7 @@
 -- Locks, in order: the metrics_last row, the metrics_minute row, the row of stats
 create or replace function queen.metrics_rollup_v1(p_host text, p_instance text, p_counter_names text[],
                                                    p_counters bigint[], p_gauge_names text[], p_gauges bigint[],
-                                                   p_queue_defaults jsonb default null)
+                                                   p_queue_defaults jsonb)
 returns boolean
 language plpgsql
 as $$

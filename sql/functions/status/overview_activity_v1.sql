@@ -9,7 +9,7 @@
 -- Tables:     queues, queue_metrics_minute, those of queue_load_v1, parked_now_v1 and
 --             backlog_history_v1 (read)
 -- Locks:      none
-create or replace function queen.overview_activity_v1(p_minutes int, p_queue text default '')
+create or replace function queen.overview_activity_v1(p_minutes int, p_queue text)
 returns text
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan

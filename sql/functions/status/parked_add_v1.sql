@@ -14,8 +14,8 @@ create or replace function queen.parked_add_v1(
     p_worker int,
     p_queues text[],
     p_polls int[],
-    p_groups text[] default null,
-    p_by_labels boolean[] default null
+    p_groups text[],
+    p_by_labels boolean[]
 )
 returns void
 language plpgsql

@@ -25,12 +25,12 @@ create or replace function queen.streams_cycle_v1(p_request_id uuid, p_retry boo
                                                   p_verified bigint[], p_blobs bytea[], p_verified_from bigint[],
                                                   p_verified_ids uuid[], p_ok boolean, p_lease text,
                                                   p_count int, p_release boolean,
-                                                  p_verified_at timestamptz[] default null,
-                                                  p_unverified_at timestamptz[] default null,
-                                                  p_suspect_segments int[] default null,
-                                                  p_suspect_items int[] default null,
-                                                  p_suspect_counts int[] default null,
-                                                  p_suspect_offsets bigint[] default null, p_tell int default 0)
+                                                  p_verified_at timestamptz[],
+                                                  p_unverified_at timestamptz[],
+                                                  p_suspect_segments int[],
+                                                  p_suspect_items int[],
+                                                  p_suspect_counts int[],
+                                                  p_suspect_offsets bigint[], p_tell int)
 returns table (ordinal int, status int, base_offset bigint, partition_id uuid, dup_index int[],
                dup_offset bigint[], created_at timestamptz, accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, error text, queue_name text, ack_count int, lease_released boolean)

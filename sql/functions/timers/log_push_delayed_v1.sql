@@ -37,8 +37,8 @@ create or replace function queen.log_push_delayed_v1(
     p_timer_ids uuid[],
     p_timer_hashes bytea[],
     p_timer_blobs bytea[],
-    p_new_ids boolean default false,
-    p_timer_flows jsonb default null
+    p_new_ids boolean,
+    p_timer_flows jsonb
 )
 returns table (
     ordinal int,

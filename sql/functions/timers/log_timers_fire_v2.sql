@@ -24,7 +24,7 @@
 --             log_timers_store_v1 and push_receipts_add_v1
 -- Locks, in order: those of flows_step_v1, log_timers rows (never waiting), those of log_timers_store_v1,
 --             those of timers_reopen_v1 and push_receipts_add_v1
-create or replace function queen.log_timers_fire_v2(p_limit int, p_ahead_ms int default null,
+create or replace function queen.log_timers_fire_v2(p_limit int, p_ahead_ms int,
                                                     p_queue text default null, p_pace_ms int default 0)
 returns table (queue text, partition text, fired bigint, next_us bigint, prompt_us bigint,
                partition_id uuid, last_offset bigint)

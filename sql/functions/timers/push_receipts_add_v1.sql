@@ -12,8 +12,8 @@ create or replace function queen.push_receipts_add_v1(
     p_queues text[],
     p_digests bytea[],
     p_message_ids uuid[],
-    p_undelayed_hashes bytea[] default null,
-    p_partitions text[] default null
+    p_undelayed_hashes bytea[],
+    p_partitions text[]
 )
 returns void
 language plpgsql

@@ -8,7 +8,7 @@
 -- Tables:     log_timers (insert), queues (read)
 -- Locks:      the log_timers rows, in the order of p_pushes
 create or replace function queen.push_timers_insert_v1(
-    p_pushes queen.timer_push[], p_receipt_by_key boolean, p_are_jobs boolean default false
+    p_pushes queen.timer_push[], p_receipt_by_key boolean, p_are_jobs boolean
 )
 returns uuid[]
 language plpgsql

@@ -10,7 +10,7 @@
 --             (read), those of job_letters_seek_v1 and jobs_seek_v1
 -- Locks:      those of positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(
-    p_positions jsonb, p_leases text[] default '{}'
+    p_positions jsonb, p_leases text[]
 )
 returns void
 language plpgsql

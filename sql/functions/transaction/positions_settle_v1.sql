@@ -13,7 +13,7 @@
 --             log_txns_between_v1 and job_ack_v1
 -- Locks:      those of job_ack_v1; the caller holds the cursors
 create or replace function queen.positions_settle_v1(
-    p_positions jsonb, p_leases text[] default '{}'
+    p_positions jsonb, p_leases text[]
 )
 returns jsonb
 language plpgsql

@@ -30,9 +30,9 @@ create or replace function queen.why_queue_v1(
     p_partition text,
     p_limit int,
     p_offset int,
-    p_metadata boolean default true,
-    p_by_cause boolean default false,
-    p_cause text default ''
+    p_metadata boolean,
+    p_by_cause boolean,
+    p_cause text
 )
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable

@@ -10,7 +10,7 @@
 --             schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(
-    p_queue queen.queues, p_retries boolean default false
+    p_queue queen.queues, p_retries boolean
 )
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
 language sql stable

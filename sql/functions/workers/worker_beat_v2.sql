@@ -22,7 +22,7 @@ create or replace function queen.worker_beat_v2(
     p_groups text[],
     p_leases text[],
     p_subject text,
-    p_stuck boolean[] default '{}'
+    p_stuck boolean[]
 )
 returns boolean
 language plpgsql

@@ -6,4 +6,4 @@ export const outboxIsEmpty = async (instance) => await instance.psql('select cou
 export const ageOutboxSql = (interval) => `update queen.outbox set ${earlier(interval, 'pushed_at')}`;
 
 /* Reads the outbox as a keeper that knows no delays. */
-export const READ_OUTBOX = 'select from queen.outbox_read_v1()';
+export const READ_OUTBOX = 'select from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20)';

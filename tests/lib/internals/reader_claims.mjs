@@ -21,7 +21,7 @@ export const waitingClaims = async (instance) =>
     Number(await instance.psql(`select count(*) from pg_locks where locktype = 'advisory' and objid = ${KEY} and not granted`));
 
 /* Clears a queue as one with many partitions: its messages count as gone at once, and its leases stay until the cleanup. */
-export const clearAsLarge = (instance, queue) => instance.psql(`select from queen.queue_clear_v2(${literal(queue)}, '', '', null, p_small => 0)`);
+export const clearAsLarge = (instance, queue) => instance.psql(`select from queen.queue_clear_v2(${literal(queue)}, '', '', null, p_small => 0, p_counts => true)`);
 
 /* Three sorted lists of "READER < SOURCE", which must be equal: by the option from, by queue_sources, and by the groups in the sources. */
 export async function storedIntakes(instance) {

@@ -38,7 +38,7 @@ const FIRE = `
         ${lock('flows_step')}
         ${switchTimers(true)}
         for i in 1 .. 100 loop
-            v_idle := case when (select sum(fired) from queen.log_timers_fire_v2(1000)) > 0 then 0 else v_idle + 1 end;
+            v_idle := case when (select sum(fired) from queen.log_timers_fire_v2(1000, p_ahead_ms => null)) > 0 then 0 else v_idle + 1 end;
             exit when v_idle = 2;
         end loop;
         ${switchTimers(false)}

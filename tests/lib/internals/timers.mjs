@@ -17,14 +17,14 @@ export const makeTimersDueSql = (queue, secondsAgo = 0) => `update queen.log_tim
 export const makeTimersDue = (instance, queue, secondsAgo) => instance.psql(makeTimersDueSql(queue, secondsAgo));
 
 /* Fires due timers as a keeper does. */
-export const fireTimersSql = (limit) => `select from queen.log_timers_fire_v2(${limit})`;
+export const fireTimersSql = (limit) => `select from queen.log_timers_fire_v2(${limit}, p_ahead_ms => null)`;
 export const fireTimers = (instance, limit = 100) => instance.psql(fireTimersSql(limit));
 
 /* Acts as another host's keeper until the queue has no timers. Resolves to how many it fired. */
 export async function fireAllTimers(instance, queue) {
     let total = 0;
     while (await timerCount(instance, queue) > 0) {
-        total += Number(await instance.psql('select pg_sleep(0.01); select coalesce(max(fired), 0) from queen.log_timers_fire_v2(3) where queue is null'));
+        total += Number(await instance.psql('select pg_sleep(0.01); select coalesce(max(fired), 0) from queen.log_timers_fire_v2(3, p_ahead_ms => null) where queue is null'));
     }
     return total;
 }
