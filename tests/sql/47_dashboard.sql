@@ -61,8 +61,9 @@ update queen.log_consumers set lease_acquired_at = now() - interval '1 hour' whe
 select is(pg_temp.fields(queen.leases_list_v1('late', 9, 0), 'leases', 'consumerGroup', 'partition', 'messages'), 'h p 1, g p 2', 'leases, oldest first');
 select is(queen.leases_list_v1('loop', 9, 0)::json ->> 'total', '0', 'an expired one does not run');
 
-select queen.parked_add_v1('h', 1, '{late}', '{5}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 1, '{late,late}', '{1,1}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 2, '{late}', '{1}', p_groups => null, p_by_labels => null),
-       queen.parked_add_v1('h', 3, '{late}', '{7}', p_groups => null, p_by_labels => null), queen.parked_add_v1('h', 3, '{}', '{}', p_groups => null, p_by_labels => null), queen.parked_add_v1('dead', 4, '{late}', '{9}', p_groups => null, p_by_labels => null) \g /dev/null
+select queen.parked_add_v1('h', 1, '{late}', '{5}', '{g}', '{f}'), queen.parked_add_v1('h', 1, '{late,late}', '{1,1}', '{g,g}', '{f,f}'),
+       queen.parked_add_v1('h', 2, '{late}', '{1}', '{g}', '{f}'), queen.parked_add_v1('h', 3, '{late}', '{7}', '{g}', '{f}'),
+       queen.parked_add_v1('h', 3, '{}', '{}', '{}', '{}'), queen.parked_add_v1('dead', 4, '{late}', '{9}', '{g}', '{f}') \g /dev/null
 update queen.parked_minute set minute = minute - interval '2 minutes' where host = 'dead';
 select matches(pg_temp.fields(queen.queues_list_v2('late', '', 9, 0, true), 'queues', 'pushed', 'consumed', 'waitingPolls', 'leases', 'oldestLeaseSeconds'),
                '^3 0 3 2 36\d\d$', 'a queue has the last count of each living worker, and the age of its oldest lease');

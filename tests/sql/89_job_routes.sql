@@ -177,7 +177,7 @@ select pg_temp.make('copies'), pg_temp.add('copies', 'a', 3), pg_temp.pop('copie
 insert into queen.log_jobs (group_id, partition_id, "offset", due_at, ended_at, created_at, copied_at, blob)
 select queen.log_group_id_v1(pg_temp.queue('copies'), 'g'), pg_temp.jobs('copies'), v.*, '2020-01-01', '2020-01-01', 'x'
 from (values (0, 'infinity', '2020-01-01'), (1, 'infinity', now()), (2, now(), '2020-01-01'), (3, 'infinity', '2020-01-01')) as v;
-select queen.jobs_purge_v1(1000000) \g /dev/null
+select queen.job_copies_expire_v1(1000000) \g /dev/null
 select is(array(select "offset" from queen.log_jobs where partition_id = (select pg_temp.jobs('copies')) order by 1), '{1,2,3}',
           'so is a cancelled replay whose original is gone');
 

@@ -36,7 +36,7 @@ select pg_temp.fail(10), pg_temp.run('running', 5), pg_temp.fail(1000), pg_temp.
 select queen.queue_metrics_rollup_v1(0);
 vacuum queen.log_jobs;
 create temp table costs as select call, pg_temp.reads(call) as few from unnest(array[
-    'overview_v1()', 'overview_activity_v1(0)', 'attention_v1(10, 0)', $$why_queue_v1('q', '', '', 20, 0)$$,
+    'overview_v1()', $$overview_activity_v1(0, '')$$, 'attention_v1(10, 0, false)', $$why_queue_v1('q', '', '', 20, 0, true, false, '')$$,
     'queue_leases_v1((pg_temp.g()).queue_id)', 'metrics_jobs_v1(10)', 'metrics_backlog_v1(10, 10)']) as call;
 select pg_temp.fail(900), pg_temp.fail(900), queen.queue_metrics_rollup_v1(0);
 vacuum queen.log_jobs;

@@ -47,7 +47,6 @@ begin
         select queen.parked_group_key_v1(waiting.queue_id, waiting.consumer_group) as key,
                sum(waiting.polls) as polls
         from waiting
-        where waiting.consumer_group is not null
         group by 1
     )
     insert into queen.parked_minute as m (minute, host, worker, polls, latest, latest_by_group)

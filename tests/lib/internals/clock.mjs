@@ -6,6 +6,7 @@ export const PURGES = [
     'log_retention_expired_v1(100, 1000)',
     'log_retention_completed_v1(1000, 1000)',
     'jobs_purge_v1(10000)',
+    'job_copies_expire_v1(10000)',
     'log_old_txns_purge_v1(10000, 900)',
     'log_passed_purge_v1(1000, 3600)',
     'request_outcomes_purge_v1(10000, 900)',

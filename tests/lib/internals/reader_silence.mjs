@@ -3,7 +3,7 @@ import { earlier, partitionsOf } from './partitions.mjs';
 import { BODY_BEGIN, patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 
-/* The keepers see no reader, as those of 1.0.0 do. Resolves to a function that ends this. */
+/* The keepers see no reader. Resolves to a function that ends this. */
 export const stopCopying = (instance) => patchFunction(instance, 'readers_due_v1', BODY_BEGIN, () => 'begin return;');
 
 /* Moves back the registration of the source's groups, and the last change of maintenance. */

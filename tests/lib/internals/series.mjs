@@ -19,7 +19,8 @@ export const purgeSeries = (instance, days) => instance.psql(`select queen.metri
 
 /* As a worker reports its waiting polls. The queues' stored names and the counts are aligned. */
 export const reportParked = (instance, host, worker, queues, counts) =>
-    instance.psql(`select queen.parked_add_v1(${literal(host)}, ${worker}, array[${queues.map(literal)}], array[${counts}], p_groups => null, p_by_labels => null)`);
+    instance.psql(`select queen.parked_add_v1(${literal(host)}, ${worker}, array[${queues.map(literal)}], array[${counts}],
+        array[${queues.map(() => "'g'")}], array[${queues.map(() => false)}])`);
 /* The number of workers whose newest report has waiting polls, however old it is. */
 export const workersWithParked = async (instance) => Number(await instance.psql(`select count(*)
     from (select distinct on (host, worker) latest from queen.parked_minute order by host, worker, minute desc) as newest where latest <> '{}'`));
