@@ -11,7 +11,7 @@ upgrade_command='make reload'
 ONE_OLD_HOST='one host is connected that is too old'
 OLD_HOSTS='hosts are connected that are too old'
 
-KEPT_RUNNING='Queen was not restarted, and its old programs keep running. Correct the error above, and then run queen upgrade'
+KEPT_RUNNING="Queen was not restarted, and its old programs keep running. Correct the error above, and then run $upgrade_command"
 MIGRATION_FAILED=4 # the exit code for the package's postinst, which then fails
 
 refuse_beside_old_hosts() {

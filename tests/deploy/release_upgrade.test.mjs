@@ -18,7 +18,7 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     const pool = () => fs.readFileSync(`${runDir}/pid/worker.pid`, 'utf8');
     const queen = new Queen({ url: `http://127.0.0.1:${port}` });
     const lease = { batch: 1, leaseSeconds: 3600 };
-    let other;
+    const others = [];
 
     await install(await buildRelease(RELEASE));
     for (const folder of ['etc/queen', 'var/lib/queen']) fs.mkdirSync(`${prefix}/${folder}`, { recursive: true });
@@ -26,13 +26,14 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     fs.writeFileSync(`${prefix}/etc/queen/queen.env`, `QUEEN_PORT=${port}\nQUEEN_WORKERS=1\nQUEEN_DISK_RESERVE_MB=64\n`);
     t.after(async () => {
         queen.close();
-        await other?.stop();
+        for (const instance of others) await instance.stop();
         await command('down');
         fs.rmSync(prefix, { recursive: true });
     });
     await command('up');
     const env = { QUEEN_BUILD_DIR: '', QUEEN_ACK_REGISTRY_MB: '8', QUEEN_DATABASE_URL: `host=${runDir}/postgres user=queen dbname=queen` };
-    other = await (await importRelease(RELEASE)).startInstance({ workers: 1, env });
+    const other = await (await importRelease(RELEASE)).startInstance({ workers: 1, env });
+    others.push(other);
 
     await install(checkout);
     const oldPool = pool();
