@@ -14,12 +14,13 @@ const COMBINATIONS = [[], INDEXED, GENERIC, [...GENERIC, 'enable_hashjoin = off'
 const read = (...names) => fs.readFileSync(path.join(checkout, 'sql', ...names), 'utf8');
 const layers = /^## Layers[^]*?^## /m.exec(read('README.md'))[0].match(/(?<=^\|[\w ]*\| \[?`)\w+/gm);
 const functions = fs.readdirSync(path.join(checkout, 'sql/functions'), { recursive: true }).filter((file) => file.endsWith('.sql')).map((file) => {
-    const [head, body] = read('functions', file).replace(/--.*/g, '').split('$$');
-    const inputs = head.match(/(?<!\bout )\bp_\w+/g) ?? [];
+    const [head, body] = read('functions', file).replace(/--.*/g, '').split(/\$\$|^return /m);
+    const signature = head.replace(/'[^']*'/g, '').split(/\b(returns|language)\b/)[0];
+    const inputs = signature.match(/(?<=[(,]\s*((inout|variadic) )?)(?!(out|inout|variadic) )\w+/g) ?? [];
     return {
         name: path.basename(file, '.sql'),
         folder: path.dirname(file),
-        parameters: inputs,
+        parameters: head.match(/(?<!\bout )\bp_\w+/g) ?? [],
         settings: head.match(/(?<=set )(enable_(?!\w*sort)\w+|plan_cache_mode) = \w+/g) ?? [],
         sorts: head.includes('language plpgsql') && !head.includes('enable_sort = off'),
         compiles: !head.includes('jit = off'),
