@@ -1,4 +1,4 @@
-"""An account whose balance is the sum of its events, over plain HTTP, for Python 3.10 or later. See ../recipes/snapshots.md.
+"""An account whose balance is the sum of its events, over plain HTTP, for Python 3.15 or later. See ../recipes/snapshots.md.
 
     python3 account.py show ACCOUNT          prints the balance
     python3 account.py book ACCOUNT CENTS    appends a deposit, or a withdrawal if CENTS is negative
@@ -91,8 +91,6 @@ def catch_up(account: str, state: State) -> State | None:
             continue
         if error:
             raise AccountError(f"fetch: {error}")
-        if "hasMore" not in page:
-            raise AccountError("fetch: the broker must be newer than 1.1.0")
 
         balance = state["balance"] + sum(record["payload"]["cents"] for record in page["records"])
         state = State(balance=balance, nextOffset=page["nextOffset"], partitionId=page["partitionId"])

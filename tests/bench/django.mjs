@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Jobs } from '../../app/clients/node/index.mjs';
-import { django5 } from '../clients/django_versions.mjs';
+import { pythonWith } from '../clients/venv.mjs';
 import { checkout } from '../lib/instance.mjs';
 import { sleep } from '../lib/wait.mjs';
 import { onPlainInstance, parts } from './measure.mjs';
@@ -21,13 +21,13 @@ const HEADER = ['tasks', 'jobs/s', 'ratio to one task', 'worker, CPU ms/job', 'i
 
 /** @param {string} url @param {number} taskCount */
 async function startWorker(url, taskCount) {
-  const { python, packages } = await django5();
+  const python = await pythonWith('django');
   const args = [`${checkout}/tests/bench/libraries/django_site.py`, 'queen_worker', `--processes=${PROCESSES}`];
   const env = {
     ...process.env,
     QUEEN_URL: url,
     TASK_COUNT: String(taskCount),
-    PYTHONPATH: `${checkout}/app/clients/python:${packages}`,
+    PYTHONPATH: `${checkout}/app/clients/python`,
   };
   return spawn(python, args, { env, stdio: ['ignore', 'ignore', 'inherit'] });
 }

@@ -33,7 +33,7 @@ export async function nodeProject(...files) {
     return project;
 }
 
-/* For the Python of pythonWith('flask'), which has httpx. */
+/* For the Python of pythonWith('flask'), which has aiohttp. */
 export async function pythonProject(...files) {
     const [, wheel] = await packages(), python = await pythonWith('flask'), project = scratchWith(...files);
     await run(python, ['-m', 'pip', 'install', '--quiet', '--no-index', '--no-deps', '--target', project, wheel]);

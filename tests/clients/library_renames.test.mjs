@@ -4,24 +4,22 @@ import os from 'node:os';
 import { describe, it } from 'node:test';
 import { checkout, run } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
-import { django6 } from './django_versions.mjs';
 import { pythonWith } from './venv.mjs';
 
 const PYTHONPATH = `${checkout}/app/clients/python:${checkout}/tests/clients/libraries`;
 const python = await pythonWith('django');
-const django = await django6();
 
 describe('a renamed task', { timeout: 600000 }, () => {
     // The Django site's queues have fixed names, so the instance is not shared.
     const context = useQueen({ QUEEN_WORKERS: 1 });
     const envWith = (variables) => ({ ...process.env, QUEEN_URL: context.instance.url, PYTHONPATH, ...variables });
 
-    it('keeps its jobs in Django', { skip: !django && 'needs Python 3.12 or micromamba' }, async (t) => {
+    it('keeps its jobs in Django', async (t) => {
         const cwd = fs.mkdtempSync(`${os.tmpdir()}/queen-django-`);
         t.after(() => fs.rmSync(cwd, { recursive: true }));
         fs.cpSync(`${checkout}/tests/clients/django_renames`, cwd, { recursive: true });
-        const env = envWith({ DJANGO_SETTINGS_MODULE: 'settings', RELEASE: 'listed', PYTHONPATH: `${PYTHONPATH}:${django.packages}` });
-        await run(django.python, ['manage.py', 'shell', '-c', 'import unittest; unittest.main("deploy", argv=["deploy"])'], { cwd, env });
+        const env = envWith({ DJANGO_SETTINGS_MODULE: 'settings', RELEASE: 'listed' });
+        await run(python, ['manage.py', 'shell', '-c', 'import unittest; unittest.main("deploy", argv=["deploy"])'], { cwd, env });
     });
 
     it('passes test_former_names.py', () => run(python, ['-m', 'unittest', 'test_former_names'], { env: envWith() }));

@@ -76,7 +76,7 @@ describe('the guide to the packages', { timeout: 900000 }, () => {
         // --strict refuses a comment that has no error to ignore.
         fs.writeFileSync(`${project}/guide.py`, `from tasks import jobs\njobs.add("mail", 1, delay=1)  # type: ignore[call-arg]\n`);
         fs.writeFileSync(`${project}/mypy.ini`, '[mypy]\nuntyped_calls_exclude = tasks\n[mypy-psycopg,pydantic]\nignore_missing_imports = True\n[mypy-tasks]\nignore_errors = True\n');
-        const check = (...targets) => run(mypy, ['-m', 'mypy', '--strict', '--python-version', '3.10', '--python-executable', python, ...targets], { cwd: project });
+        const check = (...targets) => run(mypy, ['-m', 'mypy', '--strict', '--python-executable', python, ...targets], { cwd: project });
         await check('guide.py', `${checkout}/tests/clients/libraries/task_types.py`, ...writeApps(project, 'python', 'py'));
         await check('queen/app/clients/python/queen_jobs');
     });

@@ -1,4 +1,4 @@
-// The wheel of the Python package, installed beside the oldest dependencies that it allows.
+// The wheel of the Python package.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { packages, scratchWith } from './installed.mjs';
 import { projectOf } from './node_project.mjs';
 import { pythonWith } from './venv.mjs';
 
-const python = await pythonWith('oldest');
+const python = await pythonWith('django');
 const [, wheel] = await packages();
 const pipInstall = (...options) => run(python, ['-m', 'pip', 'install', '--no-compile', ...options]);
 
@@ -24,11 +24,11 @@ describe('the wheel of the Python package', { timeout: 600000 }, () => {
         env: { ...process.env, QUEEN_URL: context.instance.url, PYTHONPATH: `${checkout}/tests/clients/libraries` },
     });
 
-    it('installs beside aiohttp 3.11 without changing another package', async () => {
+    it('installs beside the pinned packages without changing or adding another', async () => {
         assert.match(await pipInstall('--no-index', '--dry-run', wheel), /^Would install queen.jobs-[\d.]+$/m);
     });
 
-    for (const module of ['test_oldest_dependencies', 'test_fastapi', 'test_public_names']) {
+    for (const module of ['test_fastapi', 'test_public_names']) {
         it(`passes ${module}.py`, () => unittest(module));
     }
 

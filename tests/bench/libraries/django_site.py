@@ -5,7 +5,7 @@ import os
 import django
 from django.conf import settings
 from django.core.management import execute_from_command_line
-from django_tasks import task
+from django.tasks import task
 
 
 def declare(name: str) -> None:

@@ -11,12 +11,10 @@ import sys
 import sentry_sdk
 from opentelemetry import trace
 from opentelemetry.instrumentation.aiohttp_client import AioHttpClientInstrumentor
-from opentelemetry.instrumentation.httpx import HTTPXClientInstrumentor
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from sentry_sdk.integrations.aiohttp import AioHttpIntegration
-from sentry_sdk.integrations.httpx import HttpxIntegration
 from sentry_sdk.transport import Transport
 
 envelopes = []
@@ -50,13 +48,12 @@ sentry_sdk.init(
     transport=MemoryTransport,
     traces_sample_rate=1,
     auto_enabling_integrations=False,  # They would import Django and SQLAlchemy, which is slow.
-    integrations=[AioHttpIntegration(), HttpxIntegration()],
+    integrations=[AioHttpIntegration()],
 )
 exporter = Exporter()
 provider = TracerProvider()
 provider.add_span_processor(SimpleSpanProcessor(exporter))
 trace.set_tracer_provider(provider)
-HTTPXClientInstrumentor().instrument()
 AioHttpClientInstrumentor().instrument()
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from unittest.mock import Mock, patch
 
 import httpx
 import respx
-from queen_jobs import FakeJobs, JobPostponed, Jobs, QueenError, RunningJob
+from queen_jobs import FakeJobs, HttpResponse, JobPostponed, Jobs, QueenError, RunningJob
 
 URL = "http://127.0.0.1:9"  # respx answers every request.
 NOON = datetime(2030, 1, 1, 12, tzinfo=timezone.utc)
@@ -42,11 +42,15 @@ class ScriptedCase(unittest.TestCase):
     def setUp(self):
         self.clock = Clock()
         self.enterContext(patch.multiple("time", monotonic=self.clock.monotonic, sleep=self.clock.sleep))
-        self.broker = self.enterContext(respx.mock(base_url=f"{URL}/api/v1", assert_all_called=False))
+        self.broker = respx.Router(base_url=f"{URL}/api/v1", assert_all_called=False)
         self.read = self.broker.get("/jobs/mail/a")
         self.look_up = self.broker.get("/resources/queues/mail").respond(json=JOB_QUEUE)
         self.push = self.broker.post("/push").respond(json=[{"status": "queued", "transaction_id": "a"}])
-        self.jobs = Jobs(URL)
+        self.jobs = Jobs(URL, intercept=self.ask_router)
+
+    def ask_router(self, request):
+        response = self.broker.handler(httpx.Request(request.method, request.url, content=request.content))
+        return HttpResponse(response.status_code, response.read(), dict(response.headers))
 
 
 class Waiting(ScriptedCase):
@@ -103,9 +107,7 @@ class Refusals(ScriptedCase):
             route.respond(409, json={"state": "scheduled"})
             self.assertRaises(QueenError, call)
 
-    def test_an_add_raises_unless_the_job_is_stored_as_asked(self):
-        with self.assertRaisesRegex(RuntimeError, "without its flow"):
-            self.jobs.add("mail", 1, flow={"key": "k"})
+    def test_an_add_raises_unless_the_job_is_stored(self):
         self.push.respond(json=[{"status": "failed", "error": "the disk is full"}])
         self.assertRaisesRegex(RuntimeError, "the disk is full", self.jobs.add, "mail", 1)
 
@@ -114,13 +116,9 @@ class Refusals(ScriptedCase):
             self.broker.post("/configure").respond(json={"options": options})
             self.assertRaisesRegex(RuntimeError, "did not become", self.jobs.create_queue, "mail")
 
-    def test_a_task_reports_an_old_broker_and_a_protected_queue(self):
+    def test_a_task_reports_a_protected_queue(self):
         task = self.jobs.task("mail")(print)
-        create = self.broker.post("/definitions/create").respond(404, json={"code": "no_such_route"})
-        self.assertRaisesRegex(RuntimeError, "0.9.0 or later", task.add, 1)
-        self.assertFalse(self.push.called)
-
-        create.respond(json={"warnings": [], "queues": {}})
+        self.broker.post("/definitions/create").respond(json={"warnings": [], "queues": {}})
         self.broker.post("/configure").respond(json={"options": {"protected": True}})
         self.assertRaisesRegex(RuntimeError, "is protected", task.pause)
 
@@ -151,6 +149,17 @@ class QueueChecks(ScriptedCase):
         self.assertIn("could not be checked", logs.output[0])
 
 
+class TaskQueues(ScriptedCase):
+    def test_a_first_use_is_repeated_only_until_it_is_answered(self):
+        task = self.jobs.task("mail")(print)
+        create = self.broker.post("/definitions/create")
+        create.side_effect = [answer({}, 503), answer({"warnings": [], "queues": {}})]
+        for seconds, count in (0, 1), (9, 1), (2, 2), (3600, 2):
+            self.clock.sleep(seconds)
+            task.add(1)
+            self.assertEqual(create.call_count, count)
+
+
 class ConsumerGroups(ScriptedCase):
     def test_the_oldest_is_used_until_it_is_deleted(self):
         groups = [
@@ -172,7 +181,7 @@ class ConsumerGroups(ScriptedCase):
 
     def test_a_named_group_is_never_replaced(self):
         self.read.respond(404, json={**NOT_FOUND, "code": "no_such_group"})
-        self.assertRaises(QueenError, Jobs(URL, group="typo").get, "mail", "a")
+        self.assertRaises(QueenError, Jobs(URL, group="typo", intercept=self.ask_router).get, "mail", "a")
         self.assertEqual(parameter_of(self.read, "consumerGroup"), ["typo"])
 
 
@@ -262,6 +271,17 @@ class Definitions(unittest.TestCase):
         define(Mailer())
         self.assertEqual(define(Mailer())(1), "sent")
         self.assertRaisesRegex(ValueError, "defined twice", define, lambda payload: None)
+
+    def test_an_annotation_may_name_a_type_that_only_a_type_checker_knows(self):
+        def send(mail: Mail, job: Delivery):  # noqa: F821
+            return job.id
+
+        jobs = FakeJobs()
+        jobs.task("mail")(send).add(1, id="a")
+        jobs.run()
+        jobs.add("letters", 1, id="b")
+        jobs.run({"letters": send})
+        self.assertEqual([job.result for job in jobs.added()], ["a", "b"])
 
     def test_around_must_be_a_function(self):
         jobs = FakeJobs()

@@ -108,8 +108,14 @@ class Client(Case):
 
     def test_shows_no_password(self):
         valid, invalid = (os.environ["QUEEN_URL"].replace("//", f"//ada:{password}@") for password in ("secret", "secret/1"))
-        with self.assertLogs("httpx", "INFO") as logs:
-            Jobs(valid).get(self.queue, "a")
-        with self.assertRaises(Exception) as raised:
+        seen = []
+
+        def note_url(request):
+            seen.append(request.url)
+            yield request
+
+        self.assertIsNone(Jobs(valid, intercept=note_url).get(self.queue, "a"))
+        with self.assertRaisesRegex(ValueError, "percent-encode") as raised:
             Jobs(invalid).get(self.queue, "a")
-        self.assertNotIn("secret", "".join(logs.output + traceback.format_exception(raised.exception)))
+        self.assertTrue(seen)
+        self.assertNotIn("secret", "".join(seen + traceback.format_exception(raised.exception)))

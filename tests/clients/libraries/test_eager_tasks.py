@@ -1,4 +1,4 @@
-"""Needs Python 3.12."""
+"""A worker in a loop that starts its tasks eagerly."""
 import asyncio
 import sys
 

@@ -12,7 +12,7 @@ from scripted_worker import OPTIONS, ScriptedCase
 
 
 class OpenPolls(ScriptedCase):
-    def start_polls(self, delivering, ends_polls=True):
+    def start_polls(self, delivering, is_accepted=True):
         """For twelve slots. Then each of the `delivering` queues answers one poll."""
         self.open = {}  # A description of each poll, by the future of its answer.
         sources = [Source(QueueWork(queue, print), None, 12) for queue in "abcdef"]
@@ -20,7 +20,7 @@ class OpenPolls(ScriptedCase):
             source.group = "group"
         state = State(WorkOptions(**OPTIONS | {"concurrency": 12}), sources, None, None)
         state.may_fetch = lambda: True
-        heartbeat = mock.Mock(ends_polls=ends_polls, worker_id="w")
+        heartbeat = mock.Mock(is_accepted=is_accepted, worker_id="w")
         polls = Polls(mock.Mock(request=self.request), state, heartbeat, len(sources), mock.Mock(), None)
         self.loop.call_soon(state.spawn, polls.run())
         self.addCleanup(self.wait, 1)
@@ -42,15 +42,15 @@ class OpenPolls(ScriptedCase):
         self.assertEqual(list(self.open.values()), ["12 slots, 30000 ms"])
 
     def test_the_long_poll_follows_the_probe_also_if_the_first_heartbeat_is_answered_later(self):
-        state, heartbeat = self.start_polls("a", ends_polls=None)
+        state, heartbeat = self.start_polls("a", is_accepted=None)
         self.assertEqual(self.open, {})
-        heartbeat.ends_polls = True
+        heartbeat.is_accepted = True
         state.notify()
         self.wait(0.001)
         self.assertEqual(list(self.open.values()), ["12 slots, 30000 ms"])
 
     def test_a_poll_after_two_seconds_without_an_answer_to_the_first_heartbeat(self):
-        state, _heartbeat = self.start_polls("a", ends_polls=None)
+        state, _heartbeat = self.start_polls("a", is_accepted=None)
         self.wait(2)
         state.notify()
         self.wait(0.001)

@@ -1,17 +1,13 @@
 """What programs and editors see of the package. No broker runs."""
 
 import inspect
-import subprocess
-import sys
 import typing
 import unittest
-from pathlib import Path
 from unittest.mock import create_autospec
 
 import queen_jobs
 from queen_jobs import AsyncJobs, AsyncTask, Jobs, Task
 
-EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 RELEASED_NAMES = """
     Added AsyncFakeJobs AsyncJobs AsyncTask Cursor FakeJobs Flow FlowStatus Handlers Headers Job
     JobCancelled Jobs NewJob NewTaskJob PermanentError QueenError Response RunningJob Task TaskJob
@@ -29,18 +25,6 @@ class PublicNames(unittest.TestCase):
         exported = {}
         exec("from queen_jobs import *", exported)
         self.assertLessEqual(set(RELEASED_NAMES), set(exported))
-
-    def test_a_checkout_has_them_with_only_httpx(self):
-        program = f"""if True:
-            import sys, httpx
-            sys.modules.update(aiohttp=None, typing_extensions=None)
-            from queen_jobs import {", ".join(RELEASED_NAMES)}
-
-            double = FakeJobs().task("double")(lambda number: 2 * number)
-            print(double.add_many([NewTaskJob[int](payload=1, id="first")])[0].id)
-        """
-        output = subprocess.check_output([sys.executable, "-c", program], cwd=EXAMPLES, text=True)
-        self.assertEqual(output, "first\n")
 
     def test_every_call_has_a_docstring_and_annotations_that_resolve(self):
         for name in queen_jobs.__all__:

@@ -2,23 +2,15 @@
 
 import asyncio
 import os
-import ssl
-import subprocess
-import tempfile
+import threading
 import unittest
 from contextvars import ContextVar
-from http.client import HTTPConnection, HTTPSConnection
-from unittest.mock import patch
+from urllib.error import URLError
 
-import aiohttp
-import httpx
-import wrapt
 from case import until
-from queen_jobs import AsyncJobs, Jobs, QueenError
+from queen_jobs import AsyncJobs, HttpResponse, Jobs, QueenError
 from relay import Exchange
 from stub_broker import Stub
-
-MAKE_CERTIFICATE = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert"
 
 caller = ContextVar("caller", default="nobody")
 
@@ -28,55 +20,12 @@ async def call_as(name, call, *args):
     return await call(*args)
 
 
-def sign_httpx(wrapped, instance, args, kwargs):
-    args[0].headers["Caller"] = caller.get()
-    return wrapped(*args, **kwargs)
+def sign(request):
+    request.headers["Caller"] = request.headers.get("Caller", "") + caller.get()
+    yield request
 
 
-def give_auth(wrapped, instance, args, kwargs):
-    def sign(request):
-        request.headers["Caller"] = caller.get()
-        return request
-
-    return wrapped(*args, **kwargs, auth=sign)
-
-
-def sign_aiohttp(wrapped, instance, args, kwargs):
-    return wrapped(*args, **{**kwargs, "headers": {**kwargs["headers"], "Caller": caller.get()}})
-
-
-def sign_http_client(wrapped, instance, args, kwargs):
-    return wrapped(*args[:3], {**args[3], "Caller": caller.get()})
-
-
-def sign_before_body(wrapped, instance, args, kwargs):
-    instance.putheader("Caller", caller.get())
-    return wrapped(*args, **kwargs)
-
-
-def with_wrapt(owner, name, wrapper):
-    return patch.object(owner, name, wrapt.FunctionWrapper(vars(owner)[name], wrapper))
-
-
-def with_function(owner, name, wrapper):
-    original = getattr(owner, name)
-
-    def method(self, *args, **kwargs):
-        return wrapper(original.__get__(self), self, args, kwargs)
-
-    return patch.object(owner, name, method)
-
-
-class AsyncPatches(unittest.IsolatedAsyncioTestCase):
-    tls = None
-    patches = (
-        (with_wrapt, httpx.AsyncHTTPTransport, "handle_async_request", sign_httpx),
-        (with_function, httpx.AsyncClient, "send", sign_httpx),
-        (with_function, httpx.AsyncClient, "__init__", give_auth),
-        (with_wrapt, aiohttp.ClientSession, "_request", sign_aiohttp),
-        (with_function, aiohttp.ClientRequest, "__init__", sign_aiohttp),
-    )
-
+class AsyncIntercept(unittest.IsolatedAsyncioTestCase):
     def adder(self, **options):
         return AsyncJobs(self.stub.url, **options).add
 
@@ -88,26 +37,51 @@ class AsyncPatches(unittest.IsolatedAsyncioTestCase):
         await asyncio.gather(*(call_as(name, add, "mail", name) for name in "abcd"))
 
     async def test_each_job_has_its_callers_header_also_in_a_repeat(self):
-        for install, *target in self.patches:
-            with self.subTest(target), install(*target):
-                self.stub = Stub(self.tls)
-                add = self.adder()
-                await self.add_four(add)
-                self.stub.doom_connections()
-                await call_as("e", add, "mail", "e")
-                senders = [(payloads, headers["Caller"]) for payloads, headers in self.stub.pushes]
-                self.assertCountEqual(senders, [([name], name) for name in "abcde"])
+        add = self.adder(intercept=sign)
+        await self.add_four(add)
+        self.stub.doom_connections()
+        await call_as("e", add, "mail", "e")
+        senders = [(payloads, headers["Caller"]) for payloads, headers in self.stub.pushes]
+        self.assertCountEqual(senders, [([name], name) for name in "abcde"])
+
+    async def test_a_mock_answers_in_the_brokers_place(self):
+        with self.assertRaisesRegex(QueenError, "418: tea"):
+            await self.adder(intercept=lambda request: HttpResponse(418, b"tea"))("mail", 1)
+        self.assertEqual([self.stub.pushes, self.stub.requests], [[], []])
+
+    async def test_a_wrapper_sees_each_outcome_and_may_send_again(self):
+        seen = []
+
+        def repeat(request):
+            try:
+                response = yield request
+            except ConnectionError:
+                seen.append("hang-up")
+                self.stub.on_push = Exchange.pass_on
+                response = yield request
+            if request.method == "POST":
+                seen.append(response.status)
+            return response
+
+        self.stub.on_push = lambda push: None
+        await self.adder(intercept=repeat)("mail", 1)
+        self.assertEqual(seen, ["hang-up", 200])
+
+    async def test_a_failure_that_a_mock_raises_is_no_answer(self):
+        def refuse(request):
+            raise ConnectionRefusedError
+
+        with self.assertRaisesRegex(URLError, "no answer from Queen"):
+            await self.adder(intercept=refuse)("mail", 1)
+
+    async def test_it_must_send_or_answer(self):
+        self.assertRaisesRegex(TypeError, "must be a function", self.adder, intercept="module:name")
+        for intercept in lambda request: None, lambda request: (each for each in [None]):
+            with self.assertRaisesRegex(TypeError, "intercept must yield"):
+                await self.adder(intercept=intercept)("mail", 1)
 
 
-class BlockingPatches(AsyncPatches):
-    patches = (
-        (with_wrapt, httpx.HTTPTransport, "handle_request", sign_httpx),
-        (with_function, httpx.Client, "send", sign_httpx),
-        (with_function, httpx.Client, "__init__", give_auth),
-        (with_wrapt, HTTPConnection, "request", sign_http_client),
-        (with_function, HTTPConnection, "endheaders", sign_before_body),
-    )
-
+class BlockingIntercept(AsyncIntercept):
     def adder(self, **options):
         jobs = Jobs(self.stub.url, **options)
         return lambda *job: asyncio.to_thread(jobs.add, *job)
@@ -123,17 +97,6 @@ class BlockingPatches(AsyncPatches):
         await super().add_four(add)
 
 
-class TlsPatches(BlockingPatches):
-    patches = ((with_function, HTTPSConnection, "request", sign_http_client),)
-
-    def setUp(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        subprocess.run(MAKE_CERTIFICATE.split(), cwd=folder, check=True, capture_output=True)
-        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(f"{folder}/cert", f"{folder}/key")
-        self.enterContext(patch.dict(os.environ, SSL_CERT_FILE=f"{folder}/cert"))
-
-
 class Option(unittest.IsolatedAsyncioTestCase):
     async def sizes_with(self, **options):
         stub = Stub()
@@ -142,8 +105,21 @@ class Option(unittest.IsolatedAsyncioTestCase):
         return stub.sizes()
 
     async def test_it_allows_sharing(self):
-        with with_function(httpx.AsyncClient, "send", sign_httpx):
-            self.assertEqual(await self.sizes_with(share_adds=True), [1, 1, 2])
+        self.assertEqual(await self.sizes_with(intercept=sign, share_adds=True), [1, 1, 2])
+
+    async def test_clients_with_different_wrappers_share_nothing(self):
+        def client_of(name):
+            def intercept(request):
+                request.headers["Caller"] = name
+                yield request
+
+            return AsyncJobs(stub.url, intercept=intercept, share_adds=True)
+
+        stub = Stub()
+        clients = {name: client_of(name) for name in "ab"}
+        await asyncio.gather(*(clients[name].add("mail", name) for name in "ab" * 4))
+        senders = [("".join(payloads), headers["Caller"]) for payloads, headers in stub.pushes]
+        self.assertCountEqual(senders, [(name * size, name) for name in "ab" for size in (1, 1, 2)])
 
     async def test_it_forbids_sharing(self):
         self.assertEqual(await self.sizes_with(share_adds=False), [1, 1, 1, 1])
@@ -155,18 +131,28 @@ class Option(unittest.IsolatedAsyncioTestCase):
 class FirstAdds(unittest.IsolatedAsyncioTestCase):
     """They need a broker that takes the tenant from the token."""
 
-    async def test_they_reach_each_of_several_tenants_through_a_patch(self):
-        def authorize(wrapped, instance, args, kwargs):
-            args[0].headers["Authorization"] = f"Bearer {caller.get()}"
-            return wrapped(*args, **kwargs)
+    async def test_they_reach_each_of_several_tenants_through_a_wrapper(self):
+        def authorize(request):
+            request.headers["Authorization"] = f"Bearer {caller.get()}"
+            yield request
 
-        task = AsyncJobs().task("mail")(lambda payload: None)
+        task = AsyncJobs(intercept=authorize).task("mail")(lambda payload: None)
         tokens = list(enumerate(os.environ["TENANT_TOKENS"].split()))
-        with with_wrapt(httpx.AsyncHTTPTransport, "handle_async_request", authorize):
-            await asyncio.gather(*(call_as(token, task.add, n) for n, token in tokens * 4))
-            for n, token in tokens:
-                page = await call_as(token, task.list)
-                self.assertEqual([job["payload"] for job in page["jobs"]], [n] * 4)
+        await asyncio.gather(*(call_as(token, task.add, n) for n, token in tokens * 4))
+        for n, token in tokens:
+            page = await call_as(token, task.list)
+            self.assertEqual([job["payload"] for job in page["jobs"]], [n] * 4)
+
+    def test_a_worker_gets_its_token_from_a_wrapper(self):
+        def authorize(request):
+            request.headers["Authorization"] = f"Bearer {os.environ['TENANT_TOKENS'].split()[0]}"
+            yield request
+
+        jobs, stop = Jobs(intercept=authorize), threading.Event()
+        task = jobs.task("work")(lambda payload: stop.set())
+        id = task.add(1)
+        jobs.work([task], stop=stop)
+        self.assertEqual(task.get(id)["state"], "completed")
 
     async def test_they_fail_only_for_the_caller_whose_token_has_expired(self):
         expired, valid = os.environ["EXPIRED_AND_VALID_TOKEN"].split()

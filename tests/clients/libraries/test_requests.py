@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import logging
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -10,15 +9,12 @@ from datetime import datetime, timezone
 from unittest.mock import patch
 from urllib.error import URLError
 
-import httpx
-import respx
-from aioresponses import aioresponses
 from case import PATIENCE_SECONDS, until
 from queen_jobs import AsyncJobs, Jobs, QueenError
 from queen_jobs._http.broker import Broker, complete
-from queen_jobs._http.connections import proxy_for
+from queen_jobs._http.servers import proxy_for
 from relay import Exchange
-from stub_broker import Stub, results_of
+from stub_broker import Stub
 
 
 def hang_up(exchange):
@@ -44,11 +40,6 @@ class StubCase(unittest.IsolatedAsyncioTestCase):
             return Jobs(self.stub.url).add("mail", payload, **options)
         return await AsyncJobs(self.stub.url).add("mail", payload, **options)
 
-    def use_httpx(self):
-        log = logging.getLogger("httpx")
-        self.addCleanup(log.setLevel, log.level)
-        log.setLevel(logging.INFO)
-
 
 class AsyncRequests(StubCase):
     async def doom_four_connections(self):
@@ -69,10 +60,6 @@ class AsyncRequests(StubCase):
         await self.doom_four_connections()
         self.assertEqual(await self.request(), {"options": self.stub.options})
 
-    async def test_they_do_so_over_httpx(self):
-        self.use_httpx()
-        await self.test_adds_and_reads_outlast_closed_connections()
-
     async def test_a_read_is_repeated_once_and_a_write_is_not(self):
         self.stub.on_request = hang_up
         for method in "GET", "POST", "PUT", "DELETE":
@@ -87,10 +74,11 @@ class AsyncRequests(StubCase):
             await self.request()
         self.assertEqual(self.stub.requests, ["GET"])
 
-    async def test_warnings_are_logged_except_that_of_an_old_host_about_unstarted_jobs(self):
+    async def test_warnings_are_logged(self):
         def warn(exchange):
             exchange.send_response(204)
-            exchange.send_header("Queen-Warning", 'a, field "unstarted" is not used here and was ignored, b')
+            exchange.send_header("Queen-Warning", "a")
+            exchange.send_header("Queen-Warning", "b")
             exchange.end_headers()
 
         self.stub.on_request = warn
@@ -115,16 +103,30 @@ class AsyncRequests(StubCase):
         self.assertEqual(await self.count_pushes(404, {"error": "no such queue"}), 2)
         self.assertEqual(await self.count_pushes(403, {"error": "forbidden"}), 1)
 
-    async def test_mocks_of_other_libraries_do_not_catch_an_add(self):
-        for mock in (
-            aioresponses(),
-            patch("aiohttp.ClientSession"),
-            patch("http.client.HTTPConnection.request", side_effect=AssertionError),
-        ):
-            with mock:
-                await self.add()
-        await self.add()
-        self.assertEqual(self.stub.sizes(), [1, 1, 1, 1])
+    async def test_a_redirect_takes_the_token_only_to_the_same_server(self):
+        other, tokens = Stub(), []
+        targets = iter(["/api/v1/moved", f"{other.url}/api/v1/moved", None])
+
+        def redirect(exchange):
+            tokens.append(exchange.headers["Authorization"])
+            target = next(targets)
+            exchange.answer(307, b"", {"Location": target}) if target else exchange.answer(204, b"")
+
+        self.stub.on_request = other.on_request = redirect
+        await self.request(token="a")
+        self.assertEqual(tokens, ["Bearer a", "Bearer a", None])
+
+    async def test_only_a_read_follows_redirects_and_not_for_ever(self):
+        self.stub.on_request = lambda exchange: exchange.answer(307, b"", {"Location": "/api/v1/again"})
+        with self.assertRaisesRegex(QueenError, "307"):
+            await self.request("POST")
+        with self.assertRaisesRegex(URLError, "more than 20 redirects"):
+            await self.request()
+        self.assertEqual(self.stub.requests, ["POST"] + ["GET"] * 21)
+
+    async def test_a_large_job(self):
+        await self.add("x" * 3_000_000)
+        self.assertEqual([len(payload) for [payload], _ in self.stub.pushes], [3_000_000])
 
     async def test_an_error_does_not_show_the_token(self):
         async def token():
@@ -144,18 +146,9 @@ class BlockingRequests(AsyncRequests):
 
 
 class Sharing(StubCase):
-    async def test_adds_share_a_request_over_httpx(self):
-        self.use_httpx()
+    async def test_adds_share_a_request(self):
         await asyncio.gather(*map(self.add, range(8)))
         self.assertEqual(self.stub.sizes(), [1, 1, 6])
-
-    async def test_a_mock_of_httpx_sees_each_job(self):
-        with respx.mock(base_url=self.stub.url) as mock:
-            push = mock.post("/api/v1/push")
-            push.side_effect = lambda request: httpx.Response(201, json=results_of(request.content))
-            mock.get().respond(json={"options": self.stub.options})
-            await asyncio.gather(*map(self.add, range(8)))
-            self.assertEqual(push.call_count, 8)
 
     async def test_only_jobs_of_one_kind_share_a_request(self):
         kinds = {
@@ -191,4 +184,8 @@ class Proxies(unittest.TestCase):
     def test_this_host_and_those_of_no_proxy_are_reached_directly(self):
         for host in "127.1", "[::1]", "0.0.0.0", "queen.localhost", "near.invalid":
             self.assertIsNone(proxy_for(f"http://{host}"), host)
-        self.assertEqual(proxy_for("http://far.invalid"), "http://proxy.invalid:3128")
+        self.assertEqual(proxy_for("http://far.invalid").url, "http://proxy.invalid:3128")
+
+    @patch.dict("os.environ", https_proxy="socks5://proxy.invalid", clear=True)
+    def test_a_kind_of_proxy_that_cannot_be_used_is_refused(self):
+        self.assertRaisesRegex(ValueError, "https_proxy must begin with http://", proxy_for, "https://far.invalid")

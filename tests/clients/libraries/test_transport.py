@@ -1,7 +1,8 @@
-"""Requests that bypass httpx, and must behave like it."""
+"""The blocking and the async client, which must behave alike."""
 import asyncio
 import gzip
 import os
+import select
 import socket
 import ssl
 import subprocess
@@ -9,14 +10,25 @@ import sys
 import tempfile
 import threading
 import time
+from contextlib import suppress
 from unittest.mock import patch
 from urllib.error import URLError
 
-import httpx
 from case import jobs
 from queen_jobs import AsyncJobs, Jobs
 from queen_jobs._http.broker import Broker
-from relay import Relay, RelayCase
+from relay import Exchange, Relay, RelayCase
+
+
+class Tunnel(Exchange):
+    def do_CONNECT(self):
+        self.server.tunnels.append((self.path, self.headers["Proxy-Authorization"]))
+        with socket.create_connection(("127.0.0.1", int(self.path.split(":")[1]))) as server, suppress(OSError):
+            self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
+            peers = {server: self.connection, self.connection: server}
+            while data := (source := select.select(list(peers), [], [])[0][0]).recv(65536):
+                peers[source].sendall(data)
+        self.close_connection = True
 
 
 class Blocking(RelayCase):
@@ -34,28 +46,48 @@ class Blocking(RelayCase):
     def push(self, url=None):
         return self.finish(self.client(url or self.relay.url).add(self.queue, 1))
 
-    def test_uses_httpx_only_if_it_is_patched(self):
-        with self.assertNoLogs(level="INFO"):  # httpx logs each request.
-            self.push()
-        with (patch("httpx.HTTPTransport.handle_request", side_effect=LookupError),
-              patch("httpx.AsyncHTTPTransport.handle_async_request", side_effect=LookupError)):
-            self.assertRaises(LookupError, self.push)
+    def use_proxy(self, **variables):
+        self.enterContext(patch.dict(os.environ, no_proxy="", **variables))
+        self.enterContext(patch("queen_jobs._http.servers._is_this_host", lambda _: False))
+
+    def make_certificate(self):
+        """Returns a server's context, and the file that a client must trust."""
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 "
+                       "-keyout key -out cert".split(), cwd=folder, check=True, capture_output=True)
+        (tls := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(f"{folder}/cert", f"{folder}/key")
+        return tls, f"{folder}/cert"
 
     def test_a_proxy(self):
-        with (patch.dict(os.environ, http_proxy=self.relay.url, no_proxy=""),
-              patch("queen_jobs._http.connections._is_this_host", lambda _: False)):
+        tls, certificate = self.make_certificate()
+        for proxy in self.relay, Relay(tls):
+            self.use_proxy(http_proxy=proxy.url.replace("//", "//a:b@"), SSL_CERT_FILE=certificate)
             self.push((behind := Relay()).url)
-        self.assertEqual([len(self.relay.pushes), len(behind.pushes)], [1, 0])
+            self.assertEqual([headers["Proxy-Authorization"] for _, headers in proxy.pushes], ["Basic YTpi"])
+            self.assertEqual(behind.pushes, [])
+
+    def test_a_tunnel_whose_password_reaches_only_the_proxy(self):
+        tls, certificate = self.make_certificate()
+        self.relay.RequestHandlerClass, self.relay.tunnels = Tunnel, []
+        self.use_proxy(https_proxy=self.relay.url.replace("//", "//a:b@"), SSL_CERT_FILE=certificate)
+        self.push((behind := Relay(tls)).url)
+        self.assertEqual(set(self.relay.tunnels), {(f"127.0.0.1:{behind.server_port}", "Basic YTpi")})
+        self.assertEqual([headers["Proxy-Authorization"] for _, headers in behind.pushes], [None])
 
     def test_certificates(self):
-        with tempfile.TemporaryDirectory() as folder:
-            subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 "
-                           "-keyout key -out cert".split(), cwd=folder, check=True, capture_output=True)
-            (tls := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(f"{folder}/cert", f"{folder}/key")
-            self.assertRaisesRegex(URLError, "ConnectError.*CERTIFICATE_VERIFY_FAILED", self.push, Relay(tls).url)
-            with patch.dict(os.environ, SSL_CERT_FILE=f"{folder}/cert"):
-                self.relay = Relay(tls)
-                self.test_avoids_a_closed_connection()
+        tls, certificate = self.make_certificate()
+        self.assertRaisesRegex(URLError, "NoConnection.*CERTIFICATE_VERIFY_FAILED", self.push, Relay(tls).url)
+        with patch.dict(os.environ, SSL_CERT_FILE=certificate):
+            self.relay = Relay(tls)
+            self.test_avoids_a_closed_connection()
+
+    def test_a_url_that_is_not_valid(self):
+        for url in "127.0.0.1:6632", "ftp://127.0.0.1", "http://127.0.0.1:70000", "http://":
+            self.assertRaisesRegex(ValueError, "URL is not valid", self.push, url)
+
+    def test_a_path_that_needs_encoding(self):
+        self.push(f"{self.relay.url}/é b")
+        self.assertEqual(self.stored(), 1)
 
     def test_a_compressed_answer_and_a_redirect(self):
         self.relay.on_push = lambda push: push.answer(201, gzip.compress(push.forward()[1]), {"Content-Encoding": "gzip"})
@@ -65,7 +97,7 @@ class Blocking(RelayCase):
         with socket.socket() as deaf, self.assertRaises(URLError) as raised:
             deaf.bind(("127.0.0.1", 0))
             self.push(f"http://127.0.0.1:{deaf.getsockname()[1]}")
-        self.assertIsInstance(raised.exception.__cause__, httpx.ConnectError)
+        self.assertIsInstance(raised.exception.__cause__, ConnectionError)
         self.push()
         self.relay.on_push = lambda push: threading.Event().wait()
         with self.assertRaisesRegex(TimeoutError, "did not answer within 0.2 seconds"):
@@ -92,7 +124,7 @@ class Blocking(RelayCase):
         self.push()
         for each in self.relay.connections:
             each.doomed = True
-        with self.assertRaisesRegex(URLError, "RemoteProtocolError"):
+        with self.assertRaisesRegex(URLError, "HangUp"):
             self.finish(self.client(self.relay.url).debounce(self.queue, "key", 1, delay_seconds=0))
 
     def test_repeats_once_and_only_if_the_queue_drops_repeats(self):
@@ -115,11 +147,13 @@ class Async(Blocking):
         self.push()
         self.assertEqual(self.stored(), 2)
 
-    def test_forks_and_ends_quietly_with_and_without_aiohttp(self):
-        for first in "", "sys.modules['aiohttp'] = None":
-            ended = subprocess.run([sys.executable, "-c", f"""
+    def test_only_an_async_call_loads_aiohttp(self):
+        program = f"import sys, queen_jobs; queen_jobs.Jobs().add('{self.queue}', 1); print('aiohttp' in sys.modules)"
+        self.assertEqual(subprocess.check_output([sys.executable, "-c", program], text=True), "False\n")
+
+    def test_forks_and_ends_quietly(self):
+        ended = subprocess.run([sys.executable, "-c", f"""
 import asyncio, atexit, gc, os, sys
-{first}
 from queen_jobs import AsyncJobs, Jobs
 def add(run):
     Jobs().add("{self.queue}", 1), run(AsyncJobs().add("{self.queue}", 1))
@@ -129,5 +163,5 @@ if os.fork():
     os.wait(), atexit.register(add, kept.run_until_complete)
 else:
     add(asyncio.run)"""], capture_output=True, text=True)
-            self.assertEqual([ended.returncode, ended.stderr], [0, ""])
-        self.assertEqual(self.stored(), 16)
+        self.assertEqual([ended.returncode, ended.stderr], [0, ""])
+        self.assertEqual(self.stored(), 8)

@@ -210,14 +210,14 @@ class Slots(ScriptedCase):
         self.add("cleaning up", {"seconds": 1.5})
         self.start(concurrency=2, timeout_seconds=1)
         self.wait(10)
-        self.assertEqual((*report(), self.logged("is stuck")), (True, None, 0))
+        self.assertEqual((*report(), self.logged("is stuck")), (True, False, 0))
 
         self.add("also hung", LONG)
         self.wait(10)
         self.assertEqual(report(), (False, True))
 
         self.wait(85)
-        self.assertEqual(report(), (True, None))
+        self.assertEqual(report(), (True, False))
         self.assertEqual((self.logged("is stuck"), self.logged("jobs of mail again")), (1, 1))
 
 

@@ -1,6 +1,7 @@
 """Adds and runs background jobs with the Queen broker."""
 
 from ._errors import JobCancelled, JobPostponed, PermanentError, QueenError
+from ._http.messages import HttpRequest, HttpResponse
 from ._jobs import AsyncFakeJobs, AsyncJobs, FakeJobs, Jobs
 from ._task_types import NewTaskJob, TaskCounts, TaskJob, TaskOptions, TaskPage, TaskWorker
 from ._tasks.async_task import AsyncTask
@@ -29,6 +30,8 @@ __all__ = [
     "FlowStatus",
     "Handlers",
     "Headers",
+    "HttpRequest",
+    "HttpResponse",
     "Job",
     "JobCancelled",
     "JobPostponed",

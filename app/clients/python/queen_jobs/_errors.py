@@ -44,7 +44,7 @@ class QueenError(Exception):
         self.answer: dict[str, Any] = {}
         try:
             self.answer.update(json.loads(text))
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             pass  # A proxy's error page has no fields.
 
     def __reduce__(self) -> tuple[object, ...]:

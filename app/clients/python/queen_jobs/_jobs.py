@@ -5,7 +5,7 @@ import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from functools import cached_property
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, Unpack
 
 from ._client.blocking_calls import BlockingCalls
 from ._client.calls import Calls
@@ -14,6 +14,7 @@ from ._execution.endpoint import endpoint
 from ._execution.loops import run_in_own_loop
 from ._http.broker import Broker, complete
 from ._http.credentials import Token
+from ._http.messages import Intercept
 from ._task_types import TaskOptions
 from ._tasks.async_task import AsyncTask
 from ._tasks.base import decorator_of
@@ -22,24 +23,28 @@ from ._tasks.task_handlers import Work, as_handler, work_of
 from ._testing.fake_broker import FakeBroker
 from ._testing.fake_calls import FakeCalls
 from ._types import Around, Endpoint, Handler, Headers, OnError, Response
-from ._typing import Unpack
 from ._worker.registry import has_healthy_workers, run_worker
 from ._worker.stopping import Event, stop_requests
 from ._worker.work_options import WorkOptions
 
-P = ParamSpec("P")
-T = TypeVar("T")
-R = TypeVar("R")
-
 DEFAULT_URL = "http://127.0.0.1:6632"
 
 
-def _broker_at(url: str | None, token: Token, share_adds: bool | None, *, blocks: bool) -> Broker:
+def _broker_at(
+    url: str | None,
+    token: Token,
+    intercept: Intercept | None,
+    share_adds: bool | None,
+    *,
+    blocks: bool,
+) -> Broker:
+    if not (intercept is None or callable(intercept)):
+        raise TypeError("intercept must be a function")
     if not isinstance(share_adds, bool | None):
         raise TypeError("share_adds must be True or False")
     url = url or os.environ.get("QUEEN_URL") or DEFAULT_URL
     token = token or os.environ.get("QUEEN_TOKEN")
-    return Broker(url, token, blocks=blocks, share_adds=share_adds)
+    return Broker(url, token, blocks=blocks, intercept=intercept, share_adds=share_adds)
 
 
 class Jobs(BlockingCalls):
@@ -50,9 +55,10 @@ class Jobs(BlockingCalls):
         token: A token, or a plain or async function that returns one for each request.
             The default is QUEEN_TOKEN.
         group: The consumer group. The default is each queue's oldest.
-        share_adds: Whether concurrent adds may share a request. By default they do, unless your
-            code can change requests, as a patch of httpx can. Set it to True only if that code
-            treats all callers alike.
+        intercept: Gets each HttpRequest. A mock returns an HttpResponse. A wrapper is a generator,
+            in which `response = yield request` sends the request.
+        share_adds: Whether concurrent adds may share a request. By default they do, unless there
+            is an `intercept`. Set it to True only if that function treats all callers alike.
     """
 
     def __init__(
@@ -61,16 +67,17 @@ class Jobs(BlockingCalls):
         token: Token = None,
         *,
         group: str | None = None,
+        intercept: Intercept | None = None,
         share_adds: bool | None = None,
     ) -> None:
-        super().__init__(Core(_broker_at(url, token, share_adds, blocks=True), group))
+        super().__init__(Core(_broker_at(url, token, intercept, share_adds, blocks=True), group))
 
     @cached_property
     def tasks(self) -> dict[str, Task[Any, ..., Any]]:
         """The tasks that are defined, by name."""
         return {}
 
-    def task(
+    def task[T, **P, R](
         self, name: str, **options: Unpack[TaskOptions]
     ) -> Callable[[Callable[Concatenate[T, P], R]], Task[T, P, R]]:
         """Returns a decorator that makes a task of a plain or async function. It makes no request.
@@ -95,7 +102,7 @@ class Jobs(BlockingCalls):
         """
         return decorator_of(Task, self, self.tasks, name, options)
 
-    def fake(self) -> "AbstractContextManager[FakeJobs]":
+    def fake(self) -> AbstractContextManager[FakeJobs]:
         """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.
 
         Example::
@@ -205,9 +212,10 @@ class AsyncJobs(Calls):
         token: A token, or a plain or async function that returns one for each request.
             The default is QUEEN_TOKEN.
         group: The consumer group. The default is each queue's oldest.
-        share_adds: Whether concurrent adds may share a request. By default they do, unless your
-            code can change requests, as a patch of httpx can. Set it to True only if that code
-            treats all callers alike.
+        intercept: Gets each HttpRequest. A mock returns an HttpResponse. A wrapper is a generator,
+            in which `response = yield request` sends the request.
+        share_adds: Whether concurrent adds may share a request. By default they do, unless there
+            is an `intercept`. Set it to True only if that function treats all callers alike.
     """
 
     def __init__(
@@ -216,16 +224,17 @@ class AsyncJobs(Calls):
         token: Token = None,
         *,
         group: str | None = None,
+        intercept: Intercept | None = None,
         share_adds: bool | None = None,
     ) -> None:
-        super().__init__(Core(_broker_at(url, token, share_adds, blocks=False), group))
+        super().__init__(Core(_broker_at(url, token, intercept, share_adds, blocks=False), group))
 
     @cached_property
     def tasks(self) -> dict[str, AsyncTask[Any, ..., Any]]:
         """The tasks that are defined, by name."""
         return {}
 
-    def task(
+    def task[T, **P, R](
         self, name: str, **options: Unpack[TaskOptions]
     ) -> Callable[[Callable[Concatenate[T, P], R]], AsyncTask[T, P, R]]:
         """Returns a decorator that makes a task of a plain or async function. It makes no request.
@@ -250,7 +259,7 @@ class AsyncJobs(Calls):
         """
         return decorator_of(AsyncTask, self, self.tasks, name, options)
 
-    def fake(self) -> "AbstractContextManager[AsyncFakeJobs]":
+    def fake(self) -> AbstractContextManager[AsyncFakeJobs]:
         """Makes this client and its tasks use a new fake inside a `with` block, for a unit test.
 
         Example::
@@ -389,15 +398,14 @@ class AsyncFakeJobs(AsyncJobs, FakeCalls):
         await self._run(handlers, around)
 
 
-Fake = TypeVar("Fake", FakeJobs, AsyncFakeJobs)
-
-
 def core_of(client: Jobs | AsyncJobs) -> Core:
     return client._core  # noqa: SLF001
 
 
 @contextmanager
-def _replacing(client: Jobs | AsyncJobs, fake: Fake) -> Iterator[Fake]:
+def _replacing[Fake: (FakeJobs, AsyncFakeJobs)](
+    client: Jobs | AsyncJobs, fake: Fake
+) -> Iterator[Fake]:
     vars(fake)["tasks"] = client.tasks
     with core_of(client).replaced_by(core_of(fake)):
         yield fake

@@ -2,19 +2,17 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, TypeVar
 
 from ._types import Flow, State, Transaction
-from ._typing import NotRequired, TypedDict
-
-T = TypeVar("T")
 
 if TYPE_CHECKING:
-    StoredPayload: TypeAlias = T
+    type StoredPayload[T] = T
 else:
     # FastAPI validates what a route returns. A deleted or invalid payload must not fail the route.
     # With Any instead of object, pydantic would drop T from the OpenAPI schema.
-    StoredPayload = T | object
+    # A type statement would give the alias a schema of its own.
+    StoredPayload = TypeVar("T") | object
 
 
 class RateLimit(TypedDict):
@@ -96,7 +94,7 @@ class AddOptions(Time, BatchOptions, total=False):
     flow: Flow | None
 
 
-class NewTaskJob(TypedDict, Generic[T]):
+class NewTaskJob[T](TypedDict):
     """One job of `Task.add_many`: the payload, and the options of `Task.add`."""
 
     payload: T
@@ -108,7 +106,7 @@ class NewTaskJob(TypedDict, Generic[T]):
     headers: NotRequired[Mapping[str, str]]
 
 
-class TaskJob(TypedDict, Generic[T]):
+class TaskJob[T](TypedDict):
     """A job of a task. These are the main fields; openapi.yaml has all."""
 
     id: str
@@ -132,7 +130,7 @@ class TaskJob(TypedDict, Generic[T]):
     flow: NotRequired[dict[str, Any]]
 
 
-class TaskPage(TypedDict, Generic[T]):
+class TaskPage[T](TypedDict):
     """The result of `Task.list`."""
 
     jobs: Sequence[TaskJob[T]]

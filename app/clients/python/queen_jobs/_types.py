@@ -4,11 +4,10 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, NoReturn, Protocol, overload
+from typing import Any, Literal, NamedTuple, NoReturn, NotRequired, Protocol, TypedDict, overload
 
 from ._checks import check_range
 from ._errors import JobPostponed
-from ._typing import NotRequired, TypedDict
 
 MAX_POSTPONE_SECONDS = 31_536_000
 

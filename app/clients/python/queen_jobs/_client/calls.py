@@ -8,7 +8,7 @@ from typing import Any, Literal
 from urllib.parse import urlencode
 
 from .._errors import QueenError, is_not_found
-from .._http.broker import POLL_SECONDS, Broker, T
+from .._http.broker import POLL_SECONDS, Broker
 from .._http.encoding import name_of, path_of, present
 from .._http.shared_adds import Push
 from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
@@ -415,7 +415,7 @@ class Calls:
         push = Push(queue, items)
         return await self._write(queue, lambda broker: store(broker, push))
 
-    async def _write(self, queue: str, write: Callable[[Broker], Awaitable[T]]) -> T:
+    async def _write[T](self, queue: str, write: Callable[[Broker], Awaitable[T]]) -> T:
         """Writes to a queue, and warns unless it is a job queue."""
         caller = await self._core.callers.current()
         result = await write(caller.broker)

@@ -20,7 +20,7 @@ class Core:
         self.is_fake = is_fake  # A fake never waits, and uses no transaction.
 
     @contextmanager
-    def replaced_by(self, other: "Core") -> Iterator[None]:
+    def replaced_by(self, other: Core) -> Iterator[None]:
         """Tasks hold their client's core, so its state is replaced in place."""
         own_state = dict(vars(self))
         vars(self).update(vars(other))
@@ -44,11 +44,7 @@ class Core:
 async def store(broker: Broker, push: Push) -> list[Added]:
     """Pushes the items, and raises unless each is stored or is a duplicate."""
     results = await send_push(broker, push)
-    for item, result in zip(push.items, results, strict=False):
+    for result in results:
         if result["status"] == "failed":
             raise RuntimeError(f"Queen did not store the job: {result.get('error')}")
-        if "flow" in item and not result.get("flow"):
-            raise RuntimeError(
-                "Queen stored the job without its flow; upgrade every host to 0.8.0 or later"
-            )
     return [Added(result["transaction_id"], result["status"] == "duplicate") for result in results]

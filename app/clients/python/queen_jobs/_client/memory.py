@@ -6,15 +6,13 @@ import json
 from collections import OrderedDict
 from collections.abc import Hashable
 from contextlib import suppress
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 MAX_ENTRIES = 10_000
 RENEWED_CLAIMS = ("iat", "nbf", "exp", "jti")  # These change when a JWT is renewed.
 
-V = TypeVar("V")
 
-
-class Memory(Generic[V]):
+class Memory[V]:
     """A map of bounded size. When it is full, it drops the entry that was set longest ago.
 
     Threads share it without a lock, which a fork could leave locked.
@@ -30,11 +28,11 @@ class Memory(Generic[V]):
         """Threads, tasks and readings of the clock mean nothing in another process."""
         return Memory, ()
 
-    def section(self, name: str) -> "Memory[Any]":
+    def section(self, name: str) -> Memory[Any]:
         """A section has keys of its own, but shares the bound."""
         return Memory(self._entries, (*self._path, name))
 
-    def section_of_token(self, token: str) -> "Memory[Any]":
+    def section_of_token(self, token: str) -> Memory[Any]:
         """It stays the same when a JWT is renewed."""
         identity = _lasting_claims_of(token) or token
         return self.section(hashlib.sha256(identity.encode()).hexdigest())

@@ -76,7 +76,7 @@ class Receipts:
             raise TypeError("step must be a string")
         if not step or "\0" in step:
             raise ValueError("step must be a non-empty string without NUL")
-        return id + "#" + step  # An f-string's text for a str enum depends on Python's version.
+        return id + "#" + step  # An f-string would give a str enum's name, and not its value.
 
 
 def _warn_of_repeat(task: str, step: str | None, consequence: str) -> None:

@@ -3,13 +3,12 @@
 import functools
 import inspect
 from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from .._errors import log
 from .._http.encoding import to_json
 
 Statement = tuple[str, tuple[object, ...]]  # The query and its values.
-Read = TypeVar("Read", bound=Callable[..., Any])
 
 ID_AND_TIME = "%s::text, %s::float8, %s::text::timestamptz"
 PUSH = f"select queen.push(%s::text, %s::text, %s::text, {ID_AND_TIME})"
@@ -43,7 +42,7 @@ def add_statement(queue: str, items: list[dict[str, Any]]) -> Statement:
     return ADD_ALL, (queue, to_json(rows))
 
 
-def ignoring_tx(read: Read) -> Read:
+def ignoring_tx[Read: Callable[..., Any]](read: Read) -> Read:
     """Makes a plain or async method drop the option `tx`, with a warning."""
 
     @functools.wraps(read)

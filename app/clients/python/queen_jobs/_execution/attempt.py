@@ -15,11 +15,11 @@ from .._client.receipts import Receipts
 from .._errors import JobCancelled, PermanentError, has_status, log
 from .._http.broker import Broker, complete
 from .._http.encoding import path_of, to_json
-from .._http.threads import T, in_thread
+from .._http.threads import in_thread
 from .._types import Delivery, Handler, RunningJob, postponement_of
 from .django_connections import fresh_shared_connections, with_fresh_connections
 from .loop_guard import LoopGuard
-from .loops import HandlerLoop, context_of, run_in_own_loop
+from .loops import HandlerLoop, run_in_own_loop
 from .signature import takes_job
 
 LEASE_LOST = "the job was cancelled, or its lease has expired"
@@ -48,7 +48,7 @@ class Outcome:
 class _Reported:
     """Lets code that a plain handler runs in an event loop of its own await `progress` too."""
 
-    def __await__(self) -> Generator[None, None, None]:
+    def __await__(self) -> Generator[None]:
         yield from ()
 
 
@@ -123,17 +123,17 @@ class Attempt:
         """Whether its handler has yet to start, or has ended. Other acks then wait a moment."""
         return self.ended or self.started_at is None
 
-    def start_plain(self, call: Callable[[], T]) -> Future[T]:
+    def start_plain[T](self, call: Callable[[], T]) -> Future[T]:
         """Starts a task's plain function from the event loop, as inside an async `around`."""
         return in_thread(call)
 
-    def wait_in_plain(self, future: Future[T]) -> T:
+    def wait_in_plain[T](self, future: Future[T]) -> T:
         """Lets that function wait for the event loop."""
         return future.result()
 
     def owns(self, task: asyncio.Task[Any]) -> bool:
         """Whether it is the handler's task, or was started from it. Any thread may call it."""
-        return task is self._task or context_of(task).get(_owner) is self._mark
+        return task is self._task or task.get_context().get(_owner) is self._mark
 
     def stop(self, reason: str, *, timed_out: bool = False) -> None:
         """Tells the handler to stop. Any thread may call it."""

@@ -10,7 +10,6 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcon
 from typing import Any
 
 from .._errors import log
-from .._http.threads import T
 
 # How long a job waits for the shared thread, which another job's query may occupy. The thread keeps
 # the order of calls, so the clean-up still comes before this job's queries.
@@ -21,7 +20,7 @@ _async_jobs: set[object] = set()
 _cleanups: dict[asyncio.AbstractEventLoop, asyncio.Task[None]] = {}
 
 
-def with_fresh_connections(call: Callable[[], T]) -> T:
+def with_fresh_connections[T](call: Callable[[], T]) -> T:
     """For one of the library's threads, each of which has its own connections."""
     _close_old(shared=False)
     try:

@@ -5,7 +5,6 @@ Async handlers run in the caller's loop, and requests in one that no handler can
 
 import asyncio
 import contextvars
-import gc
 import socket
 import threading
 import time
@@ -15,7 +14,7 @@ from concurrent.futures import Future
 from contextlib import closing, suppress
 from typing import Any
 
-from .._http.threads import T, in_thread, off_loop
+from .._http.threads import in_thread, off_loop
 from .loop_guard import LoopGuard, use_daemon_threads
 
 PULSE_SECONDS = 0.1  # Also bounds the delay of a signal that another thread has received.
@@ -57,7 +56,7 @@ class HandlerLoop:
             await asyncio.wait([future], timeout=PULSE_SECONDS)
         future.result()
 
-    def start(self, call: Callable[[], Coroutine[Any, Any, T]]) -> asyncio.Future[T]:
+    def start[T](self, call: Callable[[], Coroutine[Any, Any, T]]) -> asyncio.Future[T]:
         """Runs a call that must not raise. This method belongs to the request loop.
 
         A batch of calls crosses over together, because each wake-up hands over the GIL.
@@ -75,13 +74,13 @@ class HandlerLoop:
         self._starts.append(run)
         return result
 
-    def in_thread(self, call: Callable[[], T]) -> asyncio.Future[T]:
+    def in_thread[T](self, call: Callable[[], T]) -> asyncio.Future[T]:
         """Like `start`, for a plain handler."""
         result: asyncio.Future[T] = asyncio.get_running_loop().create_future()
         in_thread(call).add_done_callback(lambda ended: self._send_back(result, ended.result()))
         return result
 
-    def _send_back(self, result: asyncio.Future[T], value: T) -> None:
+    def _send_back[T](self, result: asyncio.Future[T], value: T) -> None:
         """Results share a wake-up too. It is sent at once, because the next handler may block."""
         self._results.append((result, value))
         if not self._is_announced:
@@ -105,13 +104,6 @@ class HandlerLoop:
         starts = self._starts
         self._starts = []
         _post(self.loop, lambda: self._context.copy().run(create_tasks))
-
-
-def context_of(task: asyncio.Task[Any]) -> contextvars.Context:
-    """Before Python 3.12, only the garbage collector tells a task's context."""
-    candidates = [task.get_context()] if hasattr(task, "get_context") else gc.get_referents(task)
-    contexts = (each for each in candidates if isinstance(each, contextvars.Context))
-    return next(contexts, contextvars.Context())
 
 
 def _post(loop: asyncio.AbstractEventLoop, call: Callable[[], None]) -> None:
@@ -146,11 +138,11 @@ async def shut_down(loop: asyncio.AbstractEventLoop) -> None:
     while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
         for task in tasks:
             task.cancel()
-        await asyncio.wait(tasks, timeout=0.1)  # anyio can swallow a cancel while it connects.
+        await asyncio.wait(tasks, timeout=0.1)  # A task may swallow a cancel.
     await loop.shutdown_asyncgens()
 
 
-def run_in_own_loop(call: Coroutine[Any, Any, T], *, contain: bool = True) -> T:
+def run_in_own_loop[T](call: Coroutine[Any, Any, T], *, contain: bool = True) -> T:
     """Like asyncio.run, which would wait for ever for a handler that ignores its cancel."""
     results: list[T] = []
 

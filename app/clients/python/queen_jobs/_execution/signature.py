@@ -1,6 +1,7 @@
 """Decides how a handler is called, and whether it gets the job."""
 
 import inspect
+from annotationlib import Format
 from collections.abc import Callable
 from functools import partial
 from inspect import Parameter
@@ -9,13 +10,15 @@ from weakref import WeakKeyDictionary
 
 from .._errors import log
 
+# An annotation may name a type that is imported only for a type checker, or defined later.
+_signature = partial(inspect.signature, annotation_format=Format.FORWARDREF)
 _takes_job: WeakKeyDictionary[Callable[..., object], bool] = WeakKeyDictionary()
 
 
 def job_parameter(work: Callable[..., object]) -> Parameter | None:
     """A decorator's own parameters decide, unless the job would land in its *args."""
     try:
-        own = _second(inspect.signature(work, follow_wrapped=False))
+        own = _second(_signature(work, follow_wrapped=False))
         if not own or own.kind is not Parameter.VAR_POSITIONAL:
             return own
         inner = getattr(work, "__wrapped__", None)
@@ -23,7 +26,7 @@ def job_parameter(work: Callable[..., object]) -> Parameter | None:
             return job_parameter(MethodType(inner, work.__self__))
         if inner:
             return job_parameter(inner)
-        return _second(inspect.signature(work))  # Looks into a partial or a callable object.
+        return _second(_signature(work))  # Looks into a partial or a callable object.
     except ValueError:  # Some built-in functions have no signature.
         return Parameter("args", Parameter.VAR_POSITIONAL)
 
@@ -58,11 +61,11 @@ def names_job(function: Callable[..., object]) -> bool:
     if not callable(function):
         raise TypeError(f"a task needs a function, not {function!r:.100}")
     try:
-        own = inspect.signature(function, follow_wrapped=False)
+        own = _signature(function, follow_wrapped=False)
         passes_on = any(each.kind is Parameter.VAR_KEYWORD for each in own.parameters.values())
         named = "job" in own.parameters
         if passes_on and not named:
-            named = "job" in inspect.signature(function).parameters
+            named = "job" in _signature(function).parameters
         keywords = {"job": None} if named else {}
         own.bind(None, **keywords)
     except ValueError:  # Some built-in functions have no signature.

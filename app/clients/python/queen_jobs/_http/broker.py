@@ -11,13 +11,10 @@ import random
 import time
 from collections.abc import Coroutine
 from contextlib import nullcontext
-from typing import Any, Literal, TypeVar, cast
+from typing import Any, Literal, cast
 from urllib.error import URLError
 
-import httpx
-
 from .._errors import QueenError, log
-from .connections import Request, Response
 from .credentials import (
     Token,
     bearer,
@@ -27,8 +24,9 @@ from .credentials import (
     without_secret,
 )
 from .encoding import to_json
-from .patches import may_change_requests
-from .transport import is_hang_up, send
+from .messages import HangUp, HttpRequest, HttpResponse, Intercept, text_of
+from .servers import encoded_url, origin_of
+from .transport import send
 from .untraced import untraced
 
 POLL_SECONDS = 30
@@ -36,18 +34,11 @@ REQUEST_SECONDS = 40  # Longer than a poll, and than the broker's own time limit
 API = "/api/v1/"
 REPEATABLE_WRITE = f"{API}definitions/create"  # It leaves an existing queue as it is.
 REPEAT_WITHIN_SECONDS = 9  # A later repeat of a poll would not end within REQUEST_SECONDS.
-# Older hosts say this of a worker's acks and polls. The application cannot act on it.
-OLD_HOST_WARNINGS = (
-    'field "offset" is not used here and was ignored',
-    'field "unstarted" is not used here and was ignored',
-    'query parameter "workerId" is not used here and was ignored',
-)
 
-T = TypeVar("T")
 TaskKind = Literal["plain", "encrypted"]
 
 
-def complete(call: Coroutine[Any, Any, T]) -> T:
+def complete[T](call: Coroutine[Any, Any, T]) -> T:
     try:
         call.send(None)
     except StopIteration as end:
@@ -66,32 +57,40 @@ def backoff_seconds(failures: int) -> float:
 
 class Broker:
     def __init__(
-        self, url: str, token: Token, *, blocks: bool, share_adds: bool | None = None
+        self,
+        url: str,
+        token: Token,
+        *,
+        blocks: bool,
+        intercept: Intercept | None = None,
+        share_adds: bool | None = None,
     ) -> None:
         self._url, self._basic = split_url(url.strip().rstrip("/"))
         self._token = token
         # Where an async token function runs, if not in the caller's loop.
         self.token_loop: asyncio.AbstractEventLoop | None = None
         self.blocks = blocks
-        self.share_adds = share_adds  # The application's own decision.
+        self.intercept = intercept
+        # `intercept` may be a mock, or may add the tenant or token of each caller.
+        self.share_adds = intercept is None if share_adds is None else share_adds
         self.is_traced = True
         # Marks all requests as those of a task, so that none creates an ordered queue.
         self.task: TaskKind | None = None
         self._authorization: str | None = None
         self._knows_authorization = False  # Whether that header serves the next request.
 
-    def with_mode(self, *, blocks: bool) -> "Broker":
+    def with_mode(self, *, blocks: bool) -> Broker:
         other = copy.copy(self)
         other.blocks = blocks
         return other
 
-    def in_background(self, *, blocks: bool = False) -> "Broker":
+    def in_background(self, *, blocks: bool = False) -> Broker:
         """Returns a copy whose requests have no spans."""
         other = self.with_mode(blocks=blocks)
         other.is_traced = False
         return other
 
-    def for_task(self, task: TaskKind | None) -> "Broker":
+    def for_task(self, task: TaskKind | None) -> Broker:
         other = copy.copy(self)
         other.task = task
         return other
@@ -109,12 +108,6 @@ class Broker:
     @property
     def url(self) -> str:
         return self._url
-
-    def may_share_adds(self) -> bool:
-        """The application's code may be a mock, or may add the tenant or token of each caller."""
-        if self.share_adds is None:
-            return not may_change_requests(blocks=self.blocks)
-        return self.share_adds
 
     async def authorization(self, seconds: float = REQUEST_SECONDS) -> str | None:
         """Returns the header for one request. A token function is called for each."""
@@ -152,60 +145,46 @@ class Broker:
         path: str,
         text: str | None,
         seconds: float = REQUEST_SECONDS,
-    ) -> Request:
+    ) -> HttpRequest:
         headers = {"Content-Type": "application/json", "User-Agent": "queen_jobs"}
         if authorization:
             headers["Authorization"] = authorization
         if self.task:
             headers["Queen-Task"] = self.task
         content = text.encode() if text else None
-        return Request(method, self._url, API + path, headers, content, seconds)
+        return HttpRequest(method, encoded_url(self._url) + API + path, headers, content, seconds)
 
-    async def send(self, request: Request) -> Any:
+    async def send(self, request: HttpRequest) -> Any:
         """Like `request`, for one that is prepared."""
         try:
             with nullcontext() if self.is_traced else untraced():
                 response = await self._send_or_repeat(request)
-        except httpx.InvalidURL:
-            if "@" not in self._url:
-                raise
-            # httpx would quote a part of the password.
-            raise httpx.InvalidURL(
-                "Queen's URL is not valid; percent-encode its password"
-            ) from None
-        except httpx.ReadTimeout as error:
+        except TimeoutError as error:
             drop_frames(error)
             raise TimeoutError(f"Queen did not answer within {request.seconds} seconds") from error
-        except httpx.RequestError as error:
+        except OSError as error:
             drop_frames(error)
-            host = httpx.URL(self._url).netloc.decode()
+            _scheme, _, host = origin_of(request.url).partition("://")
             raise URLError(f"no answer from Queen at {host}: {error!r}") from error
         return _content_of(response, request)
 
-    async def _send_or_repeat(self, request: Request) -> Response:
+    async def _send_or_repeat(self, request: HttpRequest) -> HttpResponse:
         """Repeats a harmless request once after a hang-up."""
         sent_at = time.monotonic()
         try:
-            return await send(request, blocks=self.blocks)
-        except httpx.RequestError as error:
-            is_harmless = request.is_read or request.path == REPEATABLE_WRITE
+            return await send(request, self.intercept, blocks=self.blocks)
+        except HangUp:
+            is_harmless = request.method == "GET" or request.url.endswith(REPEATABLE_WRITE)
             has_time = time.monotonic() - sent_at < REPEAT_WITHIN_SECONDS
-            may_repeat = is_hang_up(error) and is_harmless and has_time
-            if not may_repeat:
+            if not (is_harmless and has_time):
                 raise
-        return await send(request.repeated(), blocks=self.blocks)
+        return await send(request, self.intercept, blocks=self.blocks)
 
 
-def _content_of(response: Response, request: Request) -> Any:
-    if response.warning:
-        _log_warnings(response.warning)
-    if not httpx.codes.is_success(response.status):
-        text = without_secret(response.text(), request.headers.get("Authorization"))
+def _content_of(response: HttpResponse, request: HttpRequest) -> Any:
+    if warning := response.headers.get("queen-warning"):
+        log.warning("Queen warns: %s", warning)
+    if not 200 <= response.status < 300:
+        text = without_secret(text_of(response), request.headers.get("Authorization"))
         raise QueenError(response.status, text)
     return None if response.status == 204 else json.loads(response.content)
-
-
-def _log_warnings(header: str) -> None:
-    warnings = [text for text in header.split(", ") if text not in OLD_HOST_WARNINGS]
-    if warnings:
-        log.warning("Queen warns: %s", ", ".join(warnings))

@@ -25,7 +25,7 @@ class Secret(str):
 
 
 def split_url(url: str) -> tuple[str, str | None]:
-    """Moves a user and a password into a header, because httpx logs each URL."""
+    """Moves a user and a password into a header, because tracers record each URL."""
     parts = URL_WITH_USER.fullmatch(url)
     if not parts:
         return url, None
@@ -85,5 +85,5 @@ async def _await_token(
 async def _within(seconds: float, call: Awaitable[object]) -> object:
     try:
         return await asyncio.wait_for(call, seconds)
-    except asyncio.TimeoutError:
+    except TimeoutError:
         raise TimeoutError(f"the token function did not return within {seconds} seconds") from None

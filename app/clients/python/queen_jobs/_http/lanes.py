@@ -35,7 +35,6 @@ class Add:
     text: str  # The JSON of one job.
     names: tuple[str, str]  # Its id and its unique key.
     post: Callable[[str], Awaitable[Results]]  # Pushes such texts, with commas between them.
-    may_share: Callable[[], bool]  # It is asked for each batch, because it is slow for each add.
     blocks: bool  # Whether the caller waits in a thread, and not in an event loop.
 
 
@@ -54,7 +53,6 @@ class _Batch:
     def __init__(self, lane: Hashable, first: Add) -> None:
         self.lane = lane
         self.post = first.post
-        self.may_share = first.may_share
         self.texts: dict[Waiter, str] = {}
         self.due = threading.Event() if first.blocks else asyncio.Event()
         self._names: set[str] = set()
@@ -136,8 +134,6 @@ class _Lanes:
 
     def _start_batch(self, lane: Hashable, first: Add) -> _Batch | None:
         """A batch has its own thread or task, so that no caller's cancel reaches the others."""
-        if not first.may_share():
-            return None
         batch = _Batch(lane, first)
         if first.blocks:
             try:
@@ -145,7 +141,7 @@ class _Lanes:
             except RuntimeError:  # No thread can start.
                 return None
         else:
-            task = contextvars.Context().run(asyncio.create_task, self._send(batch))
+            task = asyncio.create_task(self._send(batch), context=contextvars.Context())
             self._tasks[task] = batch
             task.add_done_callback(self._end_task)
         self._gathering[lane] = batch
@@ -165,9 +161,6 @@ class _Lanes:
                 return
             self._count_requests(batch.lane, +1)
         try:
-            if not batch.may_share():  # A patch has come while the adds gathered.
-                self._settle(dict.fromkeys(texts, None))
-                return
             with untraced():
                 results = await batch.post(",".join(texts.values()))
             self._settle({waiter: [result] for waiter, result in zip(texts, results, strict=True)})

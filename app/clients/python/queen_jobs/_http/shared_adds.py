@@ -11,7 +11,7 @@ from .._errors import is_not_found
 from .broker import Broker
 from .encoding import path_of, to_json
 from .lanes import Add, Results, share
-from .transport import is_hang_up
+from .messages import HangUp
 
 LOOKUP_SECONDS = 10
 SAFE_WINDOW_SECONDS = 120  # Covers a push, the look-up and the repeat.
@@ -32,7 +32,7 @@ async def send_push(broker: Broker, push: Push) -> Results:
         return list(await broker.request("POST", "push", {"items": json.loads(push.json)}))
     text = push.json[1:-1]
     authorization = await broker.authorization()
-    if len(push.items) != 1:
+    if len(push.items) != 1 or not broker.share_adds:
         are_plain = all(_kind_of(item) == "plain" for item in push.items)
         return await _Target(broker, push.queue, authorization, are_plain).post(text)
 
@@ -40,8 +40,8 @@ async def send_push(broker: Broker, push: Push) -> Results:
     kind = _kind_of(item)
     target = _Target(broker, push.queue, authorization, kind == "plain")
     names = item["transactionId"], str(item.get("uniqueKey", item["transactionId"]))
-    lane = broker.url, broker.share_adds, broker.task, authorization, push.queue, kind
-    return await share(lane, Add(text, names, target.post, broker.may_share_adds, broker.blocks))
+    lane = broker.url, id(broker.intercept), broker.task, authorization, push.queue, kind
+    return await share(lane, Add(text, names, target.post, broker.blocks))
 
 
 def _kind_of(item: dict[str, Any]) -> str:
@@ -72,10 +72,10 @@ class _Target:
         try:
             return list(await self.broker.send(request))
         except URLError as error:
-            may_repeat = is_hang_up(error.__cause__) and await self._drops_repeats()
+            may_repeat = isinstance(error.__cause__, HangUp) and await self._drops_repeats()
             if not may_repeat:
                 raise
-        return list(await self.broker.send(request.repeated()))
+        return list(await self.broker.send(request))
 
     async def _drops_repeats(self) -> bool:
         """Whether the queue would drop the repeat of a stored job."""

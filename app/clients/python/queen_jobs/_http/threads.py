@@ -11,14 +11,13 @@ import queue
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
 # A SimpleQueue that was imported before gevent's patches would block all greenlets.
 Inbox = queue.Queue[tuple[Callable[[], Any], Future[Any]]]
 
 
-def in_thread(call: Callable[[], T]) -> Future[T]:
+def in_thread[T](call: Callable[[], T]) -> Future[T]:
     """Threads are reused, because frameworks keep a database connection in each."""
     idle = _idle_threads(os.getpid())
     try:
@@ -32,10 +31,10 @@ def in_thread(call: Callable[[], T]) -> Future[T]:
     return future
 
 
-async def off_loop(call: Callable[[], T]) -> T:
+async def off_loop[T](call: Callable[[], T]) -> T:
     """For a call that a request needs.
 
-    If no thread can start, as at the exit of some versions of Python, it blocks the loop.
+    If no thread can start, as while Python exits, it blocks the loop.
     """
     try:
         future = in_thread(call)

@@ -49,7 +49,7 @@ class Channel(asyncio.Protocol):
         self._unread = bytearray()
 
     @classmethod
-    async def open(cls, end: socket.socket) -> "Channel":
+    async def open(cls, end: socket.socket) -> Channel:
         _, channel = await asyncio.get_running_loop().create_connection(cls, sock=end)
         return channel
 
@@ -102,7 +102,7 @@ class BlockingChannel:
         try:
             [length] = _LENGTH.unpack(self._reader.read(_LENGTH.size))
             return cast(Message, marshal.loads(self._reader.read(length)))
-        except (ConnectionError, EOFError, struct.error):
+        except ConnectionError, EOFError, struct.error:
             return None
 
     def close(self) -> None:

@@ -39,7 +39,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add(
         "--processes",
         type=int,
-        default=_count_cores(),
+        default=os.process_cpu_count() or 1,
         metavar="N",
         help="child processes, each with one job at a time (default: one a core)",
     )
@@ -90,12 +90,6 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="HOST:PORT",
         help="answer HTTP probes with 200 or 503, such as on 0.0.0.0:8081",
     )
-
-
-def _count_cores() -> int:
-    if hasattr(os, "sched_getaffinity"):
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
 
 
 def _list_of(text: str) -> list[str]:

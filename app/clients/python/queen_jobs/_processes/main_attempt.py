@@ -16,7 +16,6 @@ from .._errors import JobCancelled
 from .._execution.attempt import Attempt, Outcome
 from .._execution.django_connections import with_fresh_connections
 from .._http.broker import Broker
-from .._http.threads import T
 from .main_thread import MainThread
 from .stacks import stack_of_frame, stack_of_task, stack_of_thread
 
@@ -33,10 +32,10 @@ class MainAttempt(Attempt):
             return begun
         return self._main.run_async(self._run_in_task(begun))
 
-    def start_plain(self, call: Callable[[], T]) -> Future[T]:
+    def start_plain[T](self, call: Callable[[], T]) -> Future[T]:
         return self._main.submit(partial(_call_and_end_forks, call))
 
-    def wait_in_plain(self, future: Future[T]) -> T:
+    def wait_in_plain[T](self, future: Future[T]) -> T:
         return self._main.wait_for(future)
 
     def stop(self, reason: str, *, timed_out: bool = False) -> None:
@@ -97,7 +96,7 @@ class MainAttempt(Attempt):
         super()._report_now(broker, value)
 
 
-def _call_and_end_forks(call: Callable[[], T]) -> T:
+def _call_and_end_forks[T](call: Callable[[], T]) -> T:
     """A fork lacks the loop's thread, so it would wait for ever to return to an async `around`."""
     pid = os.getpid()
     try:

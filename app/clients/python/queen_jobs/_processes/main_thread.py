@@ -22,7 +22,7 @@ from typing import Any
 
 from .._errors import log
 from .._execution.loops import shut_down
-from .._http.threads import T, in_thread
+from .._http.threads import in_thread
 from .channel import BlockingChannel
 from .greenlets import MainGreenlet
 from .handovers import watch_handovers
@@ -40,7 +40,7 @@ class MainThread(ABC):
         # The plain calls that the loop has submitted. None follows the end of `run_async`'s call.
         self._submitted: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
 
-    def run_plain(self, call: Callable[[], T]) -> T:
+    def run_plain[T](self, call: Callable[[], T]) -> T:
         """The call gets a copy of the context variables, as an asyncio task does."""
         self.is_in_plain_call = True
         try:
@@ -48,7 +48,7 @@ class MainThread(ABC):
         finally:
             self.is_in_plain_call = False
 
-    def submit(self, call: Callable[[], T]) -> Future[T]:
+    def submit[T](self, call: Callable[[], T]) -> Future[T]:
         """Lets code in the loop start a plain call in the main thread."""
         future: Future[T] = Future()
         call_in_context = partial(contextvars.copy_context().run, call)
@@ -59,12 +59,12 @@ class MainThread(ABC):
         """Whether the loop would run while the calling code waits for it."""
         return True
 
-    def wait_for(self, future: Future[T]) -> T:
+    def wait_for[T](self, future: Future[T]) -> T:
         """Lets a plain call wait for something that needs the loop."""
         return future.result()
 
     @abstractmethod
-    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+    def run_async[T](self, call: Coroutine[Any, Any, T]) -> T:
         """Also runs the plain calls that are submitted meanwhile."""
 
     @abstractmethod
@@ -75,7 +75,7 @@ class MainThread(ABC):
     def close(self) -> None:
         """Cancels the loop's tasks, and closes it."""
 
-    def _run_submitted(self, call: Callable[[], T], future: Future[T]) -> None:
+    def _run_submitted[T](self, call: Callable[[], T], future: Future[T]) -> None:
         try:
             result = self.run_plain(call)
         except BaseException as error:
@@ -99,7 +99,7 @@ class WithoutLoop(MainThread):
         self._is_closing = False
         self._life = in_thread(self._run_until_closed)
 
-    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+    def run_async[T](self, call: Coroutine[Any, Any, T]) -> T:
         future = asyncio.run_coroutine_threadsafe(call, self.loop)
         future.add_done_callback(lambda _: self._submitted.put(None))
         while submitted := self._submitted.get():
@@ -139,11 +139,11 @@ class WithLoop(MainThread):
         self._is_watching = False
         self._is_readable = False
 
-    def submit(self, call: Callable[[], T]) -> Future[T]:
+    def submit[T](self, call: Callable[[], T]) -> Future[T]:
         self.loop.stop()
         return super().submit(call)
 
-    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+    def run_async[T](self, call: Coroutine[Any, Any, T]) -> T:
         task = self.loop.create_task(call)
         self._own_task = task
         task.add_done_callback(self._end_own_task)
@@ -202,7 +202,7 @@ class WithPausingLoop(WithLoop):
         self._has_warned = False
         watch_handovers(self.loop, self._on_handover)
 
-    def run_plain(self, call: Callable[[], T]) -> T:
+    def run_plain[T](self, call: Callable[[], T]) -> T:
         start = time.monotonic()
         try:
             return super().run_plain(call)
@@ -214,7 +214,7 @@ class WithPausingLoop(WithLoop):
     def can_wait_for_loop(self) -> bool:
         return self.loop_thread is not None or self._can_run_loop()
 
-    def wait_for(self, future: Future[T]) -> T:
+    def wait_for[T](self, future: Future[T]) -> T:
         return self._wait(future, future.result)
 
     def _can_run_loop(self) -> bool:
@@ -232,7 +232,7 @@ class WithPausingLoop(WithLoop):
         elif self.is_in_plain_call and self.loop_thread is None:
             self._warn_of_pause()
 
-    def _wait(
+    def _wait[T](
         self, future: Future[Any], read: Callable[[float | None], T], timeout: float | None = None
     ) -> T:
         """Runs the loop meanwhile if it can. `read` is the future's `result` or `exception`."""

@@ -16,7 +16,7 @@ from typing import Any
 from weakref import WeakSet
 
 from .._errors import log
-from .._http.threads import T, in_thread
+from .._http.threads import in_thread
 from .channel import BlockingChannel
 from .main_thread import WithLoop
 from .sqlite_connections import let_connections_follow
@@ -35,11 +35,11 @@ class WithMovingLoop(WithLoop):
         self._moved_tasks: WeakSet[asyncio.Task[Any]] = WeakSet()
         let_connections_follow(self.loop)
 
-    def run_plain(self, call: Callable[[], T]) -> T:
+    def run_plain[T](self, call: Callable[[], T]) -> T:
         self._lend_loop()
         return super().run_plain(call)
 
-    def run_async(self, call: Coroutine[Any, Any, T]) -> T:
+    def run_async[T](self, call: Coroutine[Any, Any, T]) -> T:
         self._take_loop()
         return super().run_async(call)
 
@@ -51,7 +51,7 @@ class WithMovingLoop(WithLoop):
         self._take_loop()
         super().close()
 
-    def _run_submitted(self, call: Callable[[], T], future: Future[T]) -> None:
+    def _run_submitted[T](self, call: Callable[[], T], future: Future[T]) -> None:
         """The caller learns of the end after the loop's return, so it goes on where it began."""
         ended: Future[T] = Future()
         super()._run_submitted(call, ended)

@@ -1,12 +1,10 @@
 """The calls of a task, as coroutines. Task runs them without an event loop."""
 
-from __future__ import annotations
-
 import builtins
 import inspect
 import json
 from collections.abc import Awaitable, Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import Any, Unpack
 
 from .._checks import check_names
 from .._client import queue_calls
@@ -28,17 +26,14 @@ from .._task_types import (
     Time,
 )
 from .._types import Added, Job, State, Transaction
-from .._typing import Unpack
-from .base import BaseTask, P, R, T
+from .base import BaseTask
 from .former_names import count_all_jobs, list_all_jobs
 from .task_job import task_job_of
 from .task_queue import TaskQueue
 from .tracing import trace_headers
 
-Answer = TypeVar("Answer")
 
-
-class AsyncTask(BaseTask[T, P, R]):
+class AsyncTask[T, **P, R](BaseTask[T, P, R]):
     """A function and its queue, made by `AsyncJobs.task`. Calling it calls the function."""
 
     async def add(self, payload: T, **options: Unpack[AddOptions]) -> str:
@@ -422,7 +417,9 @@ class AsyncTask(BaseTask[T, P, R]):
             queue or self.name, lambda broker: broker.request(method, path, copy)
         )
 
-    async def _with_queue(self, queue: str, call: Callable[[Broker], Awaitable[Answer]]) -> Answer:
+    async def _with_queue[Answer](
+        self, queue: str, call: Callable[[Broker], Awaitable[Answer]]
+    ) -> Answer:
         is_encrypted = self.options.get("encryption_enabled")
         caller = await self._core.callers.current("encrypted" if is_encrypted else "plain")
         return await TaskQueue(caller, queue, self._definition.queue_options).use(call)
@@ -453,7 +450,7 @@ class AsyncTask(BaseTask[T, P, R]):
         return [Added(item["transactionId"], False) for item in items]
 
 
-async def _answer_of(call: Answer | Awaitable[Answer]) -> Answer:
+async def _answer_of[Answer](call: Answer | Awaitable[Answer]) -> Answer:
     """A task calls its client's public methods, which a subclass or a mock may have replaced."""
     return await call if inspect.isawaitable(call) else call
 

@@ -1,11 +1,9 @@
 """What Task and AsyncTask share: a function with a definition, and the decorator that makes it."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, Concatenate
 
 from .._client.blocking_calls import BlockingCalls
 from .._client.calls import Calls
@@ -14,13 +12,10 @@ from .._task_types import (
 )
 from .definition import Definition
 
-T = TypeVar("T")  # The payload.
-P = ParamSpec("P")  # The function's other parameters.
-R = TypeVar("R")
 Client = Calls | BlockingCalls
 
 
-class BaseTask(Generic[T, P, R]):
+class BaseTask[T, **P, R]:
     def __init__(
         self,
         client: Client,
@@ -53,7 +48,6 @@ class BaseTask(Generic[T, P, R]):
 
 
 AnyTask = BaseTask[Any, Any, Any]
-SomeTask = TypeVar("SomeTask", bound=AnyTask)
 
 
 def definition_of(task: AnyTask) -> Definition:
@@ -64,7 +58,7 @@ def client_of(task: AnyTask) -> Client:
     return task._client  # noqa: SLF001
 
 
-def decorator_of(
+def decorator_of[SomeTask: AnyTask](
     kind: type[SomeTask], client: Client, tasks: dict[str, Any], name: str, options: TaskOptions
 ) -> Callable[[Any], SomeTask]:
     """A function may be defined again, as when its module is reloaded."""

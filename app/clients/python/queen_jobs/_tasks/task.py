@@ -1,10 +1,9 @@
 """The calls of a task, for a blocking broker. Each one runs its coroutine in AsyncTask."""
 
-from __future__ import annotations
-
 import builtins
 import functools
 from collections.abc import Iterable, Mapping
+from typing import Unpack
 
 from .._client.transactions import ignoring_tx
 from .._http.broker import complete
@@ -20,12 +19,11 @@ from .._task_types import (
     Time,
 )
 from .._types import Added, State
-from .._typing import Unpack
 from .async_task import AsyncTask
-from .base import BaseTask, P, R, T
+from .base import BaseTask
 
 
-class Task(BaseTask[T, P, R]):
+class Task[T, **P, R](BaseTask[T, P, R]):
     """A function and its queue, made by `Jobs.task`. Calling it calls the function."""
 
     @functools.cached_property

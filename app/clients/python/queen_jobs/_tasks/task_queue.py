@@ -1,10 +1,11 @@
 """Makes sure that a task's queue exists when a producer uses it."""
 
 import asyncio
+import math
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from .._client.callers import Caller
 from .._client.definitions import send_definitions
@@ -16,8 +17,6 @@ FIRST_USE_SECONDS = 3  # For one that can do without an answer. A new queue take
 UNANSWERED_SECONDS = 10  # After a first use without an answer, the next comes this much later.
 MAX_RECREATIONS = 2  # How often one call creates its queue again.
 
-T = TypeVar("T")
-
 
 class TaskQueue:
     def __init__(self, caller: Caller, name: str, options: Mapping[str, object]) -> None:
@@ -27,7 +26,7 @@ class TaskQueue:
         self._known_until = caller.task_queues
         self._requests = caller.creations
 
-    async def use(self, call: Callable[[Broker], Awaitable[T]]) -> T:
+    async def use[T](self, call: Callable[[Broker], Awaitable[T]]) -> T:
         """Makes a call that needs the queue. If the queue was deleted, it is created again."""
         known_until = self._known_until.get(self._name)
         if known_until is None:
@@ -44,14 +43,14 @@ class TaskQueue:
                     raise
             if recreation < MAX_RECREATIONS:
                 await self._share(self._create)
-            else:  # A patch of httpx may send another caller's request to another tenant.
+            else:  # `intercept` may send another caller's request to another tenant.
                 await self._create()
         return await call(self._broker)
 
     async def _confirm(self) -> None:
-        """It is due each minute, because a host of 0.9.0 does not report a missing queue."""
+        """Repeats a first use that got no answer, and so may not have set the options."""
         self._trust_for(KEEP_SECONDS)
-        with suppress(Exception):  # A queue that existed before most likely still does.
+        with suppress(Exception):  # If the queue is missing, the call finds that out.
             await self._create(LOOKUP_SECONDS)
 
     async def _create_unless_away(self) -> None:
@@ -66,7 +65,7 @@ class TaskQueue:
     async def _create(self, seconds: float = REQUEST_SECONDS) -> None:
         queues = {self._name: {"options": self._options}}
         await send_definitions(self._broker, "definitions/create", queues, seconds)
-        self._trust_for(KEEP_SECONDS)
+        self._trust_for(math.inf)  # The broker reports a deleted queue.
 
     def _trust_for(self, seconds: float) -> None:
         self._known_until[self._name] = time.monotonic() + seconds

@@ -3,14 +3,13 @@
 import asyncio
 import json
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypedDict
 
 from .._errors import error_text, has_status, log
 from .._execution.attempt import Outcome, not_stored
 from .._http.broker import Broker, backoff_seconds
 from .._http.encoding import present
 from .._types import Delivery
-from .._typing import TypedDict
 
 MAX_ERROR_LENGTH = 8000
 # The errors of an ack that the broker had not finished at its request's deadline.

@@ -28,7 +28,7 @@ Post = Callable[[Mapping[str, object]], Awaitable[Any]]
 
 @dataclass
 class Sent:
-    # Each queue's options and consumerGroups. A host of 0.9.0 gives none.
+    # Each queue's options and consumerGroups.
     descriptions: dict[str, dict[str, Any]] = field(default_factory=dict)
     # By queue, for each definition that was not accepted.
     problems: dict[str, str] = field(default_factory=dict)
@@ -47,18 +47,10 @@ class Definitions:
         self._is_answering = False
 
     async def send_first(self, tasks: list[QueueWork]) -> Sent:
-        async def post(queues: Mapping[str, object]) -> Any:
-            answer = await self._post_as_worker(queues)
-            return answer or await send_definitions(self._broker, "definitions", queues)
-
-        return await self._send(tasks, post)
+        return await self._send(tasks, self._post_as_worker)
 
     async def send_again(self, tasks: list[QueueWork]) -> Sent:
-        """Logs what changes and what fails.
-
-        It skips a host of 0.9.0, which would apply the definitions even if those of a later worker
-        are in force.
-        """
+        """Logs what changes and what fails."""
 
         async def post(queues: Mapping[str, object]) -> Any:
             answer = await self._post_as_worker(queues)
@@ -76,7 +68,7 @@ class Definitions:
     async def answer(self, wanted: list[str] | None) -> Sent:
         """Sends what the answer to a heartbeat asks for.
 
-        `wanted` is None if the host has no record of the definitions.
+        `wanted` is None if the broker has no record of the definitions.
         """
         if wanted is None:
             self._register_soon()
@@ -99,18 +91,9 @@ class Definitions:
         self._register_at = min(self._register_at, time.monotonic() + REGISTER_SECONDS)
 
     async def _post_as_worker(self, queues: Mapping[str, object]) -> Any:
-        """The answer is empty from a host of 0.9.0, which lacks the route."""
         uptime_ms = int((time.monotonic() - self._started_at) * 1000)
         route = f"workers/{self._worker_id}/definitions?uptimeMs={uptime_ms}"
-        try:
-            return await send_definitions(self._broker, route, queues)
-        except Exception as error:
-            cause = error.__cause__ or error
-            lacks_route = isinstance(cause, QueenError) and cause.status == 404
-            if not lacks_route:
-                raise
-        self._register_soon()
-        return {}
+        return await send_definitions(self._broker, route, queues)
 
     async def _send(self, tasks: list[QueueWork], post: Post) -> Sent:
         """Never raises."""

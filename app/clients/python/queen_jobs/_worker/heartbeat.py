@@ -44,9 +44,8 @@ class Heartbeat:
         # Whether the latest heartbeat got a server error or no answer. Polls wait through an
         # outage of the database, and so hide it.
         self.sees_outage = False
-        # Whether the latest heartbeat reached a host that ends the polls of a stopping worker.
-        # It is None until the first has ended.
-        self.ends_polls: bool | None = None
+        # Whether the latest heartbeat succeeded. It is None until the first has ended.
+        self.is_accepted: bool | None = None
 
     async def run(self) -> None:
         while True:
@@ -95,11 +94,11 @@ class Heartbeat:
             self._failures += 1
             was_refused = isinstance(error, QueenError) and error.status < 500
             self.sees_outage = not was_refused
-            self.ends_polls = False
+            self.is_accepted = False
         else:
             self._failures = 0
             self.sees_outage = False
-            self.ends_polls = answer.get("endsPolls") is True
+            self.is_accepted = True
 
     async def _post(self, body: object, seconds: float) -> dict[str, Any]:
         request = self._broker.request("POST", self._path, body, seconds)

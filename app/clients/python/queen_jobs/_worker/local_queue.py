@@ -29,12 +29,10 @@ Two guarantees restrict the rule:
   starts next, and waits only 250 ms.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, OrderedDict
 from dataclasses import dataclass
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from .capacity import Capacity
 from .source import Source
@@ -61,9 +59,6 @@ class Job(Protocol):
     is_redelivery: bool
 
 
-J = TypeVar("J", bound=Job)
-
-
 @dataclass
 class Room:
     slots: int = 0  # That no job needs.
@@ -80,7 +75,7 @@ class Reservation:
     at: float  # When it was made.
 
 
-class LocalQueue(Generic[J]):
+class LocalQueue[J: Job]:
     def __init__(
         self, sources: list[Source], concurrency: int, capacity: Capacity | None = None
     ) -> None:
@@ -314,7 +309,7 @@ class LocalQueue(Generic[J]):
         return entries
 
 
-class Line(Generic[J]):
+class Line[J: Job]:
     """One queue's jobs in the worker, and what is known of them."""
 
     def __init__(self, source: Source) -> None:
@@ -426,7 +421,7 @@ class Line(Generic[J]):
         return max(math.floor(jobs), 2)
 
 
-def _without_empty(lines: list[Line[J]], now: float) -> list[Line[J]]:
+def _without_empty[J: Job](lines: list[Line[J]], now: float) -> list[Line[J]]:
     """Leaves out the queues that were empty just now, so that idle tasks do not slow busy ones.
 
     A queue stays if a lower priority could otherwise pass it.
@@ -437,12 +432,12 @@ def _without_empty(lines: list[Line[J]], now: float) -> list[Line[J]]:
     return [line for line in lines if line in may_have_jobs or line.source.priority > lowest]
 
 
-def _request_order(line: Line[J]) -> tuple[float, ...]:
+def _request_order[J: Job](line: Line[J]) -> tuple[float, ...]:
     """A request lists the lowest first. Equal queues take turns."""
     return -line.source.priority, line.below_share <= 0, line.open_turns
 
 
-def _start_order(line: Line[J]) -> tuple[float, ...]:
+def _start_order[J: Job](line: Line[J]) -> tuple[float, ...]:
     """The next job of the lowest starts first. Equal queues take turns."""
     next_job = next(iter(line.waiting))
     return not next_job.alone, -line.source.priority, line.is_quick, line.running

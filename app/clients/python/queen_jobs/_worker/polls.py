@@ -23,7 +23,7 @@ DELIVERING_MS = 100
 SHORT_POLL_SECONDS = 0.001
 # The wait of a poll that leaves out queues or slots. Ending it early could lose its answer.
 PARTIAL_POLL_SECONDS = 0.25
-# The wait of a poll that no heartbeat can end, because a stop must then wait it out.
+# The wait of a poll while heartbeats fail, because a stop must then wait it out.
 UNENDABLE_POLL_SECONDS = 2
 # How long a probe waits for the first heartbeat, whose answer decides the next poll's wait.
 FIRST_HEARTBEAT_SECONDS = 2
@@ -127,11 +127,11 @@ class Polls:
         self._state.notify()
 
     def _longest_wait_seconds(self) -> float:
-        return POLL_SECONDS if self._heartbeat.ends_polls else UNENDABLE_POLL_SECONDS
+        return POLL_SECONDS if self._heartbeat.is_accepted else UNENDABLE_POLL_SECONDS
 
     async def _await_first_heartbeat(self) -> None:
         deadline = time.monotonic() + FIRST_HEARTBEAT_SECONDS
-        await self._state.until(lambda: self._heartbeat.ends_polls is not None, deadline)
+        await self._state.until(lambda: self._heartbeat.is_accepted is not None, deadline)
 
     def _wanted_polls(self, now: float) -> int:
         if self._probing or self._is_limited:
@@ -170,8 +170,8 @@ class Polls:
 
     async def _poll(self, reservation: Reservation, seconds: float) -> bool:
         """Returns whether jobs came."""
-        worker = f"&workerId={self._heartbeat.worker_id}" if self._heartbeat.ends_polls else ""
-        path = f"pop/queues?wait=true{worker}&timeout={round(seconds * 1000)}"
+        worker_id = self._heartbeat.worker_id
+        path = f"pop/queues?wait=true&workerId={worker_id}&timeout={round(seconds * 1000)}"
         body = poll_body_of(reservation, self._state.lease_seconds)
         messages: list[Message] = []
         try:

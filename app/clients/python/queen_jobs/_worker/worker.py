@@ -207,7 +207,10 @@ class Worker:
         prepared = [source for source in self._sources.values() if source.group]
         stuck = set(self._stuck.sources())
         return Description(
-            queues=[_heartbeat_entry(source, source in stuck) for source in prepared],
+            queues=[
+                {"queue": source.queue, "consumerGroup": source.group, "stuck": source in stuck}
+                for source in prepared
+            ],
             concurrency=self._state.concurrency,
             leases=[slot.lease.id for slot in self._state.slots],
             stopping=self._state.is_stopping(),
@@ -246,13 +249,6 @@ class Worker:
             self._runner.start(successor)
             if slot in self._state.hung():
                 successor.give_back()
-
-
-def _heartbeat_entry(source: Source, is_stuck: bool) -> dict[str, object]:
-    entry: dict[str, object] = {"queue": source.queue, "consumerGroup": source.group}
-    if is_stuck:  # Only then, because a host of 0.9.0 warns of the field.
-        entry["stuck"] = True
-    return entry
 
 
 def _by_partition(messages: list[Message]) -> list[list[Message]]:

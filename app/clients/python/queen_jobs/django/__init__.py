@@ -1,4 +1,4 @@
-"""A backend for Django's tasks: those of Django 6, and those of the backport django-tasks.
+"""A backend for Django's tasks.
 
 As an installed app, it adds the command queen_worker.
 """

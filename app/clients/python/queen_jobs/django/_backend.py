@@ -10,11 +10,14 @@ from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.core.signals import setting_changed
 from django.db.transaction import TransactionManagementError
+from django.tasks import signals
+from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 
 from .._errors import PermanentError, QueenError
 from .._jobs import FakeJobs
 from ._enqueuing import Call, uncommitted_result
-from ._framework import BaseTaskBackend, DjangoTask, InvalidTask, TaskResultDoesNotExist, signals
+from ._framework import DjangoTask
 from ._queues import Queues
 from ._registry import belongs_to, declare, declared, warn_if_workers_lack
 from ._results import TaskResult, result_of_job
@@ -45,7 +48,7 @@ def _is_testing() -> bool:
     return module is not None and hasattr(module._TestState, "saved_data")  # noqa: SLF001
 
 
-def queues_of(backend: "Backend") -> Queues:
+def queues_of(backend: Backend) -> Queues:
     is_testing = _is_testing()
     key = (backend.alias, is_testing)
     known = _clients.get(key)

@@ -5,7 +5,7 @@ import copy
 import uuid
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from django.db import DEFAULT_DB_ALIAS, connections
@@ -42,7 +42,7 @@ class Call:
         self._options = dict(call_options_of(task))
         self._debounce = self._options.pop("debounce", None)
         self._job_id = self._new_job_id()
-        now = datetime.now(timezone.utc).isoformat()
+        now = datetime.now(UTC).isoformat()
         self._headers = {ENQUEUED_AT: now}
         result = new_result(task, self._route.result_id(self._job_id), args, kwargs)
         self._result = update(result, enqueued_at=time_of(now))

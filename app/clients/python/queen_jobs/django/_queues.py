@@ -15,7 +15,12 @@ from ._settings import Options, check_settings, configuring, route_options_of
 
 
 def _client_of(options: Options) -> Jobs:
-    return Jobs(options.get("URL"), options.get("TOKEN"), share_adds=options.get("SHARE_ADDS"))
+    return Jobs(
+        options.get("URL"),
+        options.get("TOKEN"),
+        intercept=options.get("INTERCEPT"),
+        share_adds=options.get("SHARE_ADDS"),
+    )
 
 
 class Queues:

@@ -3,14 +3,17 @@
 A payload can neither import a module nor name a function that is no task.
 """
 
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
 # mypy: disable-error-code="misc"
 from collections.abc import Mapping
 from typing import Any
 
+from django.tasks import task_backends
+
 from .._errors import log
 from .._tasks.former_names import names_of
 from ._discovery import discover, globals_of, is_in_worker_import, worker_imports
-from ._framework import DjangoTask, task_backends
+from ._framework import DjangoTask
 from ._task import Task, options_of
 
 ADVICE = "the tasks.py of an installed app must define or import it"

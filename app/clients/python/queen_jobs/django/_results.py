@@ -9,10 +9,12 @@ from typing import Any
 
 from asgiref.sync import sync_to_async
 from django.conf import settings
+from django.tasks import TaskResultStatus, task_backends
+from django.tasks.base import TaskError
 from django.utils import timezone
 
 from .._errors import PermanentError
-from ._framework import DjangoResult, DjangoTask, TaskError, TaskResultStatus, task_backends
+from ._framework import DjangoResult, DjangoTask
 from ._registry import belongs_to, find_task
 from ._routes import Route
 from ._task import with_recorded_time
@@ -142,7 +144,7 @@ def error_of(text: str) -> TaskError:
 def time_of(text: str | None) -> datetime | None:
     if not text:
         return None
-    time = datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.10 takes no Z.
+    time = datetime.fromisoformat(text)
     if settings.USE_TZ:
         return time
     naive: datetime = timezone.make_naive(time, timezone.get_default_timezone())

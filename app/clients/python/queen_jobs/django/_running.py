@@ -12,7 +12,9 @@ from typing import Any
 
 from asgiref.sync import sync_to_async
 from django.db import reset_queries
+from django.tasks import TaskResultStatus, signals
 from django.utils import timezone
+from django.utils.json import normalize_json
 
 from .._errors import PermanentError, error_text, log
 from .._http.encoding import to_json
@@ -21,7 +23,7 @@ from .._tasks.task import Task
 from .._tasks.task_handlers import handler_of, record_of
 from .._types import Around, RunningJob, is_real, postponement_of
 from .._worker.work_options import QueueWork
-from ._framework import DjangoContext, DjangoTask, TaskResultStatus, normalize_json, signals
+from ._framework import DjangoContext, DjangoTask
 from ._registry import ADVICE, look_up
 from ._results import ENQUEUED_AT, WORKER_ID, error_of, result_of_payload, time_of, update
 from ._routes import Route

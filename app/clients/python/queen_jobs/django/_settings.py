@@ -11,6 +11,7 @@ from django.db import connections
 
 from .._checks import check_names
 from .._http.credentials import Token
+from .._http.messages import Intercept
 from ._registry import find_task, own_options_of
 from ._routes import Route
 
@@ -18,6 +19,7 @@ from ._routes import Route
 class Options(TypedDict, total=False):
     URL: str
     TOKEN: Token
+    INTERCEPT: Intercept
     SHARE_ADDS: bool
     DATABASE: str  # The one that has the schema queen.
     QUEUE_PER_TASK: bool

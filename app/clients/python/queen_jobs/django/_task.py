@@ -4,7 +4,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
-from typing import Any
+from typing import Any, TypedDict
 
 from .._checks import check_names, check_range
 from .._client.input import item_of
@@ -12,7 +12,6 @@ from .._client.limits import check_flow_limits, check_key
 from .._http.encoding import present
 from .._task_types import TaskOptions
 from .._types import MAX_POSTPONE_SECONDS, Flow
-from .._typing import TypedDict
 from ._framework import DjangoTask
 
 DJANGO_FIELDS = [each.name for each in fields(DjangoTask)]
@@ -64,7 +63,7 @@ class Task(DjangoTask):
         flow: Flow | None = None,
         debounce: Debounce | None = None,
         **changes: Any,
-    ) -> "Task":
+    ) -> Task:
         """Returns a copy of the task, whose calls have these options.
 
         Args:

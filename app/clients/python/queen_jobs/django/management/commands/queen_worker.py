@@ -10,6 +10,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 from django.db import DatabaseError, connections
 from django.db.backends.signals import connection_created
+from django.tasks import task_backends
 
 from queen_jobs._execution.signature import is_async
 from queen_jobs._jobs import core_of
@@ -19,7 +20,6 @@ from queen_jobs._types import Around, RunningJob
 from queen_jobs._worker.work_options import QueueWork
 from queen_jobs.django._backend import Backend, queues_of
 from queen_jobs.django._discovery import discover
-from queen_jobs.django._framework import task_backends
 from queen_jobs.django._queues import Queues
 from queen_jobs.django._registry import declared
 from queen_jobs.django._running import record_for, report_lost

@@ -9,26 +9,29 @@ from contextlib import suppress
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
-import httpx
+from .messages import HangUp, HttpRequest, HttpResponse, NoConnection, response_of, upload_seconds
+from .servers import IDLE_SECONDS, origin_of, proxy_for, tls_context
 
-from .connections import IDLE_SECONDS, MAX_IDLE, Request, Response, response_of, tls_context
+MAX_IDLE = 20
 
-# By process and URL, each with the time of its last answer. The newest is on the right.
+# By process and origin, each with the time of its last answer. The newest is on the right.
 _idle: dict[tuple[int, str], deque[tuple[HTTPConnection, float]]] = defaultdict(deque)
 
 
-async def send(request: Request) -> Response:
-    """Never suspends."""
-    idle = _idle[os.getpid(), request.url]
-    connection = _take(idle) or _connect(request)
+def send(request: HttpRequest) -> HttpResponse:
+    origin = origin_of(request.url)
+    idle = _idle[os.getpid(), origin]
+    connection = _take(idle) or _connect(origin, request.seconds)
     try:
-        response = _exchange(connection, request)
+        response = _exchange(connection, origin, request)
     except BaseException as error:
         connection.close()
         if not isinstance(error, (OSError, HTTPException)):
             raise
         _close(idle)  # A server closes its idle connections together.
-        raise _error_of(error) from error
+        if isinstance(error, TimeoutError):
+            raise
+        raise HangUp(str(error)) from error
     is_worth_keeping = connection.sock is not None and len(idle) < MAX_IDLE
     if is_worth_keeping:
         idle.append((connection, time.monotonic()))
@@ -37,37 +40,36 @@ async def send(request: Request) -> Response:
     return response
 
 
-def _error_of(error: Exception) -> httpx.RequestError:
-    if isinstance(error, TimeoutError):
-        return httpx.ReadTimeout(str(error))
-    if isinstance(error, HTTPException):
-        return httpx.RemoteProtocolError(str(error))
-    return httpx.ReadError(str(error))
-
-
-def _exchange(connection: HTTPConnection, request: Request) -> Response:
-    path = urlsplit(request.url).path + request.path
-    connection.sock.settimeout(request.seconds)
-    with suppress(ConnectionError):  # The server may have refused the body, with an answer.
-        connection.request(request.method, path, request.content, request.headers)
-    with connection.getresponse() as answer:
-        return response_of(answer.status, answer.getheader, answer.read())
-
-
-def _connect(request: Request) -> HTTPConnection:
-    parts = urlsplit(request.url)
-    connection: HTTPConnection
-    if parts.scheme == "https":
-        tls = tls_context(request.url)
-        connection = HTTPSConnection(parts.netloc, timeout=request.seconds, context=tls)
+def _exchange(connection: HTTPConnection, origin: str, request: HttpRequest) -> HttpResponse:
+    proxy = proxy_for(origin)
+    if proxy and origin.startswith("http:"):
+        target, headers = request.url, request.headers | proxy.headers
     else:
-        connection = HTTPConnection(parts.netloc, timeout=request.seconds)
+        target, headers = request.url.removeprefix(origin), request.headers
+    connection.sock.settimeout(upload_seconds(request))
+    with suppress(ConnectionError):  # The server may have refused the body, with an answer.
+        connection.request(request.method, target, request.content, headers)
+    with connection.getresponse() as answer:
+        return response_of(answer.status, answer.headers.raw_items(), answer.read())
+
+
+def _connect(origin: str, seconds: float) -> HTTPConnection:
+    server = urlsplit(origin)
+    proxy = proxy_for(origin)
+    peer = urlsplit(proxy.url) if proxy else server
+    connection: HTTPConnection
+    if "https" in (server.scheme, peer.scheme):
+        address = peer.netloc if peer.port or peer.scheme == "https" else f"{peer.netloc}:80"
+        connection = HTTPSConnection(address, timeout=seconds, context=tls_context(origin))
+    else:
+        connection = HTTPConnection(peer.netloc, timeout=seconds)
+    if proxy and server.scheme == "https":
+        connection.set_tunnel(server.netloc, headers=proxy.headers)
     try:
         connection.connect()
-    except OSError as error:
+    except (OSError, HTTPException) as error:
         connection.close()
-        kind = httpx.ConnectTimeout if isinstance(error, TimeoutError) else httpx.ConnectError
-        raise kind(str(error)) from error
+        raise NoConnection(str(error)) from error
     return connection
 
 
