@@ -23,10 +23,6 @@ it('end-to-end tests leave the names of tables and functions to tests/lib/intern
     assert.deepEqual(linesWith(named, files.filter((file) => !USES_HISTORY.test(file) && !file.includes('/internals/'))), []);
 });
 
-it('tests/lib/internals needs no other helper, because it also runs beside those of a release', () => {
-    assert.deepEqual(linesWith(/from '\.\.\//, filesIn('tests/lib/internals', '.mjs')), []);
-});
-
 it('only patchFunction() reads the text of a function to change it, because it fails without a match', () => {
     const files = filesIn('tests/lib', '.mjs').filter((file) => !file.endsWith('/patches.mjs'));
     assert.deepEqual(linesWith(/pg_get_functiondef|prosrc/, files), []);

@@ -1,13 +1,10 @@
 // What the data plane asks of PostgreSQL, from pg_stat_statements.
 
-// The tests of some releases have another name for the claim of several named partitions.
-const SERVE_IS_SEARCH = Boolean(process.env.QUEEN_TEST_SERVE_IS_SEARCH);
-
 export const KINDS = {
     pushes: /log_(allocate|push_lease)_v/,
     slowPushes: /log_push_multi_v/,
-    claims: SERVE_IS_SEARCH ? /log_pop_(one|batch)_v/ : /log_pop_(one|batch|serve)_v/, // of partitions that the ready board names
-    searches: SERVE_IS_SEARCH ? /log_pop_(multi|list|discover|serve)_v/ : /log_pop_(multi|list|discover)_v/, // a claim of jobs is one of these
+    claims: /log_pop_(one|batch|serve)_v/, // of partitions that the ready board names
+    searches: /log_pop_(multi|list|discover)_v/, // a claim of jobs is one of these
     labels: /pop_labelled_queues_v/,
     looks: /log_pop_ready_v/,
     acks: /log_ack_|job_(complete|ack)_v|log_transaction_/,
