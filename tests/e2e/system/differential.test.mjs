@@ -10,16 +10,12 @@ import { startInstance } from '../../lib/instance.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import { sized } from '../../lib/soak.mjs';
 
-const { QUEEN_TEST_RELEASES, QUEEN_TEST_PROGRAM, QUEEN_TEST_SEED, QUEEN_TEST_WALKS, QUEEN_TEST_STEPS } = process.env;
-const releases = (QUEEN_TEST_RELEASES || 'latest').match(/\S+/g).map((name) => (name === 'latest' ? RELEASES.at(-1) : name));
-const [older, newer] = releases;
-const admitted = ADMITTED.filter(({ release }) => release === older && !newer);
+const { QUEEN_TEST_PROGRAM, QUEEN_TEST_SEED, QUEEN_TEST_WALKS, QUEEN_TEST_STEPS } = process.env;
+const release = RELEASES.at(-1);
 const settingsOf = (entries) => Object.assign({}, ...entries.map(({ env }) => env));
-const isChosenRun = Boolean(QUEEN_TEST_RELEASES || QUEEN_TEST_PROGRAM || QUEEN_TEST_SEED);
+const isChosenRun = Boolean(QUEEN_TEST_PROGRAM || QUEEN_TEST_SEED);
 
-const startRelease = async (commit) => Side.start((await importRelease(commit)).startInstance, { QUEEN_BUILD_DIR: '' });
-
-describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commit) => skipWithout(commit, 'the differential test')).find(Boolean) }, () => {
+describe(`this build beside ${release}`, { skip: skipWithout(release, 'the differential test') }, () => {
     const sides = {};
     let unpatch;
     async function patchFor(entries) {
@@ -27,9 +23,9 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
         unpatch = await sides.current.patch(entries.flatMap(({ patches = [] }) => patches));
     }
     before(async () => {
-        sides.released = await startRelease(older);
-        sides.current = await (newer ? startRelease(newer) : Side.start(startInstance, settingsOf(admitted)));
-        await patchFor(admitted);
+        sides.released = await Side.start((await importRelease(release)).startInstance, { QUEEN_BUILD_DIR: '' });
+        sides.current = await Side.start(startInstance, settingsOf(ADMITTED));
+        await patchFor(ADMITTED);
     });
     after(() => Promise.all(Object.values(sides).map((side) => side.stop())));
 
@@ -40,24 +36,23 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
     }
 
     it('gives the same answers', async (t) => {
-        const search = new Search(sides, older);
+        const search = new Search(sides);
         const finding = await (QUEEN_TEST_PROGRAM
             ? search.check(JSON.parse(QUEEN_TEST_PROGRAM))
             : search.checkSeeds(Number(QUEEN_TEST_SEED ?? sized(1, 1001)), Number(QUEEN_TEST_WALKS ?? sized(25, 100)), Number(QUEEN_TEST_STEPS ?? 40)));
         t.diagnostic(Object.entries(search.counts).map(([ending, count]) => `${ending}: ${count}`).join('; '));
-        if (finding) assert.fail(report(finding, releases));
+        if (finding) assert.fail(report(finding));
         if (!isChosenRun) assert.ok(search.counts['agreed at every step'] > search.counts.programs / 2, 'most programs must be compared to their end');
     });
 
     describe('an admitted difference', { skip: isChosenRun && 'the run was chosen by a variable' }, () => {
         for (const entry of ADMITTED) {
-            it(`still occurs: ${entry.name}`, async (t) => {
-                assert.equal(entry.release, RELEASES.at(-1), 'the entry belongs to an earlier release, so delete it');
-                const others = admitted.filter((other) => other !== entry);
+            it(`still occurs: ${entry.changelog}`, async (t) => {
+                const others = ADMITTED.filter((other) => other !== entry);
                 const lacking = entry.env ? await withSettings(t, settingsOf(others)) : sides;
                 await patchFor(others);
-                const without = await runProgram(lacking, entry.example, { calmly: true }).finally(() => patchFor(admitted));
-                assert.deepEqual([without.steps, Boolean(without.difference)], [entry.example, true], "the example's last step must need the entry");
+                const without = await runProgram(lacking, entry.example, { calmly: true }).finally(() => patchFor(ADMITTED));
+                assert.deepEqual([without.steps, Boolean(without.difference)], [entry.example, true], "the example's last step must need the entry; if it no longer does, delete the entry");
                 const { difference } = await runProgram(sides, entry.example, { calmly: true });
                 assert.deepEqual(difference?.mismatches, undefined);
             });
@@ -78,9 +73,9 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
         }
 
         it('catches a changed broker, and prints a short program that repeats the difference', async (t) => {
-            const changed = await withSettings(t, { ...settingsOf(admitted), DEFAULT_SUBSCRIPTION_MODE: 'new' });
-            const finding = await new Search(changed, older).checkSeeds(1, 20, 8);
-            const printed = JSON.parse(/QUEEN_TEST_PROGRAM='([^']*)'/.exec(report(finding, releases))[1]);
+            const changed = await withSettings(t, { ...settingsOf(ADMITTED), DEFAULT_SUBSCRIPTION_MODE: 'new' });
+            const finding = await new Search(changed).checkSeeds(1, 20, 8);
+            const printed = JSON.parse(/QUEEN_TEST_PROGRAM='([^']*)'/.exec(report(finding))[1]);
             assert.ok(printed.length <= 3, JSON.stringify(printed));
             assert.ok((await runProgram(changed, printed)).difference);
             assert.equal((await runProgram(sides, printed)).difference, undefined);
@@ -103,7 +98,7 @@ describe(`${newer ?? 'this build'} beside ${older}`, { skip: releases.map((commi
         it('reports no difference that fails to recur', async (t) => {
             let changes = 2;
             changeMessages(t, (message) => changes-- > 0 && message.deliveryAttempt++);
-            const search = new Search(sides, older);
+            const search = new Search(sides);
             assert.equal(await search.check(program), undefined);
             assert.deepEqual(search.counts, { programs: 1, 'did not recur (pop: body.messages.deliveryAttempt)': 1 });
         });

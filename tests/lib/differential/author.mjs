@@ -1,6 +1,5 @@
 // Writes a random program from a seed, while it runs. Each program has a random subset of the features, so that those few meet often.
 import { random } from '../random.mjs';
-import { RELEASES } from '../release.mjs';
 import { FEATURES } from './features.mjs';
 import { FINISH } from './lockstep.mjs';
 
@@ -18,17 +17,6 @@ const MOST_BATCHES_IN_A_ROW = 6;
 /** @type {<T>(count: number, make: () => T) => T[]} */
 const times = (count, make) => Array.from({ length: count }, make);
 
-/**
- * Keeps expectedOffset in one partition. With several, ab1ad7e3 could store half of a request, and no setting or SQL patch undoes that correction.
- * @param {Record<string, any>[]} items
- */
-function withOneCondition(items) {
-    const first = items.find((item) => 'expectedOffset' in item);
-    for (const item of items)
-        if (item.queue !== first?.queue || item.partition !== first?.partition) delete item.expectedOffset;
-    return items;
-}
-
 export class Author {
     /** @type {string[]} the queues that the program has begun to use */
     #queues = [];
@@ -42,12 +30,11 @@ export class Author {
     #pops = [];
     #ids = 0;
 
-    /** @param {number} seed @param {string} release the older broker @param {import('./client.mjs').Client} client of that broker */
-    constructor(seed, release, client) {
+    /** @param {number} seed @param {import('./client.mjs').Client} client of the release */
+    constructor(seed, client) {
         const { below, chance, pick } = random(seed);
         Object.assign(this, { below, chance, pick, client });
-        const isKnown = (since) => !since || !RELEASES.includes(release) || RELEASES.indexOf(since) <= RELEASES.indexOf(release);
-        this.features = new Map(Object.entries(FEATURES).filter(([, { share, since }]) => chance(share) && isKnown(since)));
+        this.features = new Map(Object.entries(FEATURES).filter(([, { share }]) => chance(share)));
         if (this.has('labels')) this.features.set('groups', FEATURES.groups);
         if (this.has('flows') || this.has('uniqueKeys')) this.features.set('jobs', FEATURES.jobs);
         this.groups = [...this.has('groups') ? ['g', 'h'].slice(chance(0.7) ? 0 : 1) : [], ...this.has('noGroup') || !this.has('groups') ? [undefined] : []];
@@ -131,7 +118,7 @@ export class Author {
     #push() {
         const queue = this.chance(0.8) ? this.queue() : undefined;
         const count = this.uses('manyPartitions', 0.5) && !this.has('maxSize') ? 12 : this.pick([1, 1, 2, 3, 4]);
-        return { do: 'push', items: withOneCondition(times(count, () => this.item(queue))) };
+        return { do: 'push', items: times(count, () => this.item(queue)) };
     }
 
     /** Real consumers repeat their pop. @returns {Step} */
@@ -153,7 +140,7 @@ export class Author {
         const ofAll = this.chance(0.3) ? { status: status() } : {}; // as a handler of whole batches does
         const acks = messages.map(({ queue, id }) => ({ queue, id, status: status(), ...ofAll, withoutLease, ...this.#fields('ack') }));
         if (this.uses('transactions', 0.5)) {
-            return { do: 'transaction', consumerGroup, acks, items: withOneCondition(times(this.below(3), () => this.item())), ...this.some({ requireLeases: true }) };
+            return { do: 'transaction', consumerGroup, acks, items: times(this.below(3), () => this.item()), ...this.some({ requireLeases: true }) };
         }
         // The pop may overtake the acks, and would then lease a message that an ack without a lease names.
         const popsToo = this.uses('ackAndPop', 0.5) && !withoutLease && messages.every(({ leaseId }) => leaseId);

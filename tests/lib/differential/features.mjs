@@ -6,8 +6,8 @@ import { QUEUE_MODE } from '../queen.mjs';
 /**
  * @typedef {import('./author.mjs').Author} Author
  * @typedef {(a: Author) => Record<string, unknown>} Fields
- * @typedef {{share: number, since?: string, options?: Fields, item?: Fields, pop?: Fields, ack?: Fields, steps?: Fields[]}} Feature
- *     share: of the programs that use it. since: the first release that has it. author.mjs also asks for some features by name.
+ * @typedef {{share: number, options?: Fields, item?: Fields, pop?: Fields, ack?: Fields, steps?: Fields[]}} Feature
+ *     share: of the programs that use it. author.mjs also asks for some features by name.
  */
 
 /** @type {(a: Author) => number} */
@@ -167,7 +167,6 @@ export const FEATURES = {
     },
     offsets: {
         share: 0.15,
-        since: 'ab1ad7e3',
         options: (a) => a.some({ retentionKeepLast: 1 }),
         item: (a) => a.some({ expectedOffset: a.below(3) }, 0.15),
         steps: [

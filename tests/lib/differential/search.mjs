@@ -24,10 +24,9 @@ export class Search {
     /** @type {Record<string, number>} how many programs ended in each way */
     counts = {};
 
-    /** @param {import('./lockstep.mjs').Sides} sides @param {string} release the older broker */
-    constructor(sides, release) {
+    /** @param {import('./lockstep.mjs').Sides} sides */
+    constructor(sides) {
         this.sides = sides;
-        this.release = release;
     }
 
     /** @param {Step[]} program @param {string} kind @param {boolean} calmly @returns {Promise<Finding | undefined>} */
@@ -85,7 +84,7 @@ export class Search {
     /** @param {number} firstSeed @param {number} programs @param {number} length @returns {Promise<Finding | undefined>} the first */
     async checkSeeds(firstSeed, programs, length) {
         for (let seed = firstSeed; seed < firstSeed + programs; seed++) {
-            const finding = await this.check((client) => new Author(seed, this.release, client).program(length));
+            const finding = await this.check((client) => new Author(seed, client).program(length));
             if (finding) return { ...finding, seed };
         }
         return undefined;
