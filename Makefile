@@ -56,9 +56,9 @@ help:
 	@echo 'make packages     the job libraries for Node and Python, in build/packages; needs npm and PyPI'
 	@echo 'make test         a test of each main feature, within five minutes: the files of tests/pool/quick.txt'
 	@echo 'make test-all     adds the linters and all other unit, SQL, HTTP, library, browser, deployment and crash tests; needs PyPI'
-	@echo 'make test-release adds third-party clients, failover, packages, sanitized HTTP tests, other'
-	@echo '                  PostgreSQL versions, the container, systemd and arm64; needs root'
-	@echo '  None runs fuzz, test-debian, bench or the whole soak. tests/README.md lists these, and each part as a target.'
+	@echo "make test-release adds third-party clients, failover, packages, the latest release's manual, sanitized HTTP tests,"
+	@echo '                  other PostgreSQL versions, the container and systemd, within 75 minutes; needs root'
+	@echo '  None runs soak, test-arm64, test-debian, fuzz or bench. tests/README.md lists these, and each part as a target.'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
 	@echo 'make all          build only; V=1 shows every command'
@@ -159,12 +159,14 @@ test-slow test-all test-extended: deps
 	@$(MAKE) -s $(JOBS) all test-tools $(NODE_LINTERS) $(PYTHON_LINTERS) $(BUILD)/bin/loadgen $(BUILD)/bin/null-worker
 	@QUEEN_TEST_SMOKE_SECONDS=2 $(POOL) $@
 
-# test-slow, test-clients, test-failover and test-package in one pool, where each uses the time that the others wait.
+# test-slow, test-clients, test-failover, test-package and the released manual in one pool, where each uses the time that the others wait.
 test-extended: extended-deps
 test-extended: export PATH := $(PATH):$(HOME)/.cargo/bin
 extended-deps: deps
 	@for purpose in clients failover package; do deploy/install-dependencies.sh $$purpose || exit; done
-test-release:
+# Some steps run side by side, where they could not both use apt.
+test-release: extended-deps
+	@for purpose in container systemd; do deploy/install-dependencies.sh $$purpose || exit; done
 	@exec .ci/run release
 
 # For everyday use: the unit and SQL tests, and the main routes.

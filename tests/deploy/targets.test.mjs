@@ -10,6 +10,7 @@ import { checkout, signal, startInstance } from '../lib/instance.mjs';
 import { quiet } from '../lib/quiet.mjs';
 import { RELEASES } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
+import { MANUAL_TESTS } from '../manual/files.mjs';
 import { QUICK_FILES } from '../pool/quick.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
 import { leftOutOfShortForm, LONG_FILES } from '../pool/short.mjs';
@@ -35,6 +36,7 @@ const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).
 describe('the selection of tests', () => {
     delete process.env.QUEEN_TEST_DATABASE_URL;
     delete process.env.QUEEN_TEST_SHORT;
+    process.env.QUEEN_TEST_SKIPPED = '/dev/null';
     Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
     const [quick, slow, all, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'lint', 'test-extended', 'bench-guards', 'test-plans']
         .map((suite) => SUITES[suite](suite).map(({ name }) => name));
@@ -46,8 +48,9 @@ describe('the selection of tests', () => {
         assert.deepEqual([...quick, ...slow].sort(), [...new Set(all)].sort());
     });
 
-    it('adds the real clients, the failover and the package to test-slow in test-extended, each once', () => {
-        const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh'];
+    it('adds the real clients, the failover, the package and the released manual to test-slow in test-extended, each once', () => {
+        const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh',
+            ...Object.keys(MANUAL_TESTS).map((file) => `released ${file}`)];
         assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
     });
 
@@ -55,7 +58,7 @@ describe('the selection of tests', () => {
         process.env.QUEEN_TEST_SHORT = '1';
         t.after(() => delete process.env.QUEEN_TEST_SHORT);
         const short = SUITES['test-extended']('').map(({ name }) => name);
-        assert.deepEqual(missing(extended, [...short, ...lint]).sort(), [...leftOutOfShortForm(checkout)].sort());
+        assert.deepEqual(missing(extended, [...short, ...lint]).sort(), Object.values(leftOutOfShortForm(checkout)).flat().sort());
         assert.deepEqual(missing(LONG_FILES, extended), []);
     });
 
@@ -65,19 +68,30 @@ describe('the selection of tests', () => {
     });
 
     describe('in the short form, after a release', () => {
-        const [long] = LONG_FILES, migration = 'sql/migrations/0001_first.sql';
-        const tree = makeTree(['tests/pool', 'tests/lib'], { [long]: '', [migration]: '', 'sql/migrations/README.md': '' });
+        const [long, second, third] = LONG_FILES, migration = 'sql/migrations/0001_first.sql';
+        const tree = makeTree(['tests/pool', 'tests/lib'], { [long]: '', [second]: '', [third]: '', [migration]: '', 'sql/migrations/README.md': '',
+            'tests/pool/durations.txt': `700 ${long}\n700 ${second}\n10 ${third}\n` });
+        const commit = 'git -c user.name=t -c user.email=t@localhost commit -qam t';
         const script = `const { BUILT_RELEASES } = await import('./tests/lib/release.mjs'), { leftOutOfShortForm } = await import('./tests/pool/short.mjs');
-            console.log(JSON.stringify({ built: BUILT_RELEASES, leftOut: [...leftOutOfShortForm('.')] }));`;
-        execFileSync('sh', ['-ec', `git init -q; git add .; git -c user.name=t -c user.email=t@localhost commit -qm t; git tag ${RELEASES.at(-1)}`], tree);
+            console.log(JSON.stringify({ built: BUILT_RELEASES, ...leftOutOfShortForm('.') }));`;
+        execFileSync('sh', ['-ec', `git init -q; git add .; ${commit}; git tag ${RELEASES.at(-1)}`], tree);
 
         function afterChange(change, env = { QUEEN_TEST_SHORT: '1' }) {
-            const commands = `git checkout -q .; git clean -qf; ${change}; node --input-type=module -e "$0"`;
+            const commands = `git reset -q --hard ${RELEASES.at(-1)}; git clean -qf; ${change}; node --input-type=module -e "$0"`;
             return JSON.parse(execFileSync('sh', ['-ec', commands, script], { ...tree, env: { ...tree.env, ...env } }));
         }
 
         it('leaves out a long file until it changes', () => {
-            assert.deepEqual([':', `echo >>${long}`].map((change) => afterChange(change).leftOut), [[long], []]);
+            assert.deepEqual([':', `echo >>${long}`].map((change) => afterChange(change).unchanged), [[long, second, third], [second, third]]);
+        });
+
+        it('leaves out the long files that changed first, if there is no time for all', () => {
+            const withoutTime = (...files) => afterChange(files.map((file) => `echo >>${file}`).join(`; ${commit}; `))
+                .withoutTime.filter((file) => [long, second, third].includes(file));
+            assert.deepEqual(withoutTime(third, long), []);
+            assert.deepEqual(withoutTime(third, long, second), [long]);
+            assert.deepEqual(withoutTime(second, long, third), [second]);
+            assert.deepEqual(withoutTime(long, second, third), [long]);
         });
 
         it('builds older releases only for a new migration', () => {
@@ -146,19 +160,33 @@ describe('.ci/run', () => {
         assert.deepEqual(fs.readFileSync('.ci/budgets.txt', 'utf8').match(/(?<=^ *\d+ )\S+/gm).sort(), parts.sort());
     });
 
-    it('runs each step whole for make test-release, and adds the guards on loads, a soak and the other platforms', () => {
-        const { stdout } = spawnSync('/usr/bin/make', ['test-release'], makeTree(['.ci', 'Makefile'], { 'bin/make': '#!/bin/sh\n' }));
-        assert.deepEqual(stdout.match(/(?<=^-- make ).*(?=:)/gm),
-            ['test', 'test-extended', 'test-sanitize', 'test-postgres-versions', 'bench-guards', 'soak SHORT=1',
-                'test-container', 'test-systemd', 'test-arm64']);
+    it('runs each step whole for make test-release, two of them beside the others, and keeps their output', () => {
+        // Each of the two ends only after a later step has.
+        const make = `#!/bin/sh
+            after() { for i in $(seq 600); do [ ! -e $1.done ] || return 0; sleep 0.1; done; exit 3; }
+            echo "output of $*"
+            case $1 in
+            test-container) after test-postgres-versions; touch $1.done; exit 2 ;;
+            test-systemd) [ -e test-extended.done ] && after test-postgres-versions || exit 3 ;;
+            bench-guards) [ -e test-container.done ] && [ -e test-systemd.done ] || exit 3 ;;
+            esac
+            touch $1.done`;
+        const tree = makeTree(['.ci', 'Makefile'], { 'bin/make': make, 'deploy/install-dependencies.sh': '#!/bin/sh\n' });
+        const { stdout } = spawnSync('/usr/bin/make', ['-s', 'test-release'], tree);
+        const all = ['bench-guards', 'test', 'test-container', 'test-extended', 'test-postgres-versions', 'test-sanitize', 'test-systemd'];
+        assert.deepEqual(stdout.match(/(?<=^-- make ).*(?=: \d+ s)/gm).slice(-all.length).sort(), all);
+        assert.match(stdout, /\nin all: \d+ s\n-- the end of make test-container\noutput of test-container\nFAILED: make test-container\n$/);
+        for (const target of all) assert.equal(fs.readFileSync(`${tree.cwd}/build/test-logs/make-${target}.log`, 'utf8'), `output of ${target}\n`);
     });
 
-    it('passes SIGTERM on to the running step', async () => {
-        const tree = makeTree(['.ci'], { 'bin/make': '#!/bin/sh\ntrap \'touch ended; kill $!\' TERM\nsleep 60 &\ntouch began\nwait\n' });
-        const script = spawn('.ci/run', { ...tree, stdio: 'ignore' });
-        await until(() => fs.existsSync(`${tree.cwd}/began`), 'the step begins');
+    it('passes SIGTERM on to the running steps', async () => {
+        const make = '#!/bin/sh\n[ $1 != test ] || exit 0\ntrap "touch $1.ended; kill \\$!" TERM\nsleep 60 &\ntouch $1.began\nwait\n';
+        const tree = makeTree(['.ci'], { 'bin/make': make });
+        const both = (state) => ['test-extended', 'test-container'].every((target) => fs.existsSync(`${tree.cwd}/${target}.${state}`));
+        const script = spawn('.ci/run', ['release'], { ...tree, stdio: 'ignore' });
+        await until(() => both('began'), 'the steps begin');
         script.kill('SIGTERM');
-        await until(() => fs.existsSync(`${tree.cwd}/ended`), 'the step ends');
+        await until(() => both('ended'), 'the steps end');
     });
 });
 

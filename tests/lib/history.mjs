@@ -17,3 +17,14 @@ export function unchangedSince(checkout, commit) {
     const changed = new Set(list(checkout, commit, 'diff', '--no-renames') ?? files);
     return new Set(files.filter((file) => !changed.has(file)));
 }
+
+/**
+ * @param {string} checkout
+ * @param {string} commit
+ * @param {string[]} files that have changed since then
+ * @returns {string[]} those with uncommitted changes, and then the others by their last commit
+ */
+export function lastChangedFirst(checkout, commit, files) {
+    const changes = [...list(checkout, 'HEAD', 'diff') ?? [], ...list(checkout, `${commit}..`, 'log', '--format=', '--no-renames') ?? []];
+    return files.toSorted((a, b) => changes.indexOf(a) - changes.indexOf(b));
+}

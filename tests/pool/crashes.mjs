@@ -1,9 +1,6 @@
 // Prints the crashes in an instance's logs before a test removes them, so that second_run.mjs does not excuse the time-out that follows one.
-// The pool loads this into each test. As a part of lib/instance.mjs, it would make CI run every released test again.
-
-/** A released test has the library of its release, which the query of this module's URL names. */
-const library = new URL(import.meta.url).searchParams.get('library') ?? '../lib/instance.mjs';
-const { Instance } = await import(library);
+// The pool loads this into each test.
+import { Instance } from '../lib/instance.mjs';
 
 /** SIGILL, SIGABRT, SIGBUS, SIGFPE and SIGSEGV, in the words of the pool, a supervisor, nginx and PostgreSQL. Tests kill with other signals. */
 const CRASH = /^.*((ended with|exited on|terminated by) signal (4|6|7|8|11)|ended with status (132|134|135|136|139))\b.*$/gm;

@@ -1,4 +1,4 @@
-// How long jobs take. It only decides their order, so a rough or missing figure costs no more than time.
+// How long jobs take. It decides their order, and how many long files CI runs, so a rough figure is enough.
 import fs from 'node:fs';
 
 const SHORT_SECONDS = 3;
@@ -9,8 +9,8 @@ const known = new Map(fs.readFileSync(new URL('durations.txt', import.meta.url),
 
 /** @typedef {import('./pool.mjs').Job} Job */
 
-/** @type {(job: Job) => number} */
-const expectedSeconds = (job) => known.get(job.name) ?? SHORT_SECONDS;
+/** @type {(name: string) => number} */
+export const expectedSeconds = (name) => known.get(name) ?? SHORT_SECONDS;
 /** @type {(job: Job) => number} */
 const stage = (job) => (job.instance && job.instance !== 'own' ? 1 : 0);
 
@@ -19,13 +19,13 @@ const stage = (job) => (job.instance && job.instance !== 'own' ? 1 : 0);
  * @param {Job[]} tests
  * @returns {Job[]}
  */
-export const inStartOrder = (tests) => [...tests].sort((a, b) => stage(a) - stage(b) || expectedSeconds(b) - expectedSeconds(a));
+export const inStartOrder = (tests) => [...tests].sort((a, b) => stage(a) - stage(b) || expectedSeconds(b.name) - expectedSeconds(a.name));
 
 /**
  * @param {import('./pool.mjs').Result[]} results
  * @returns {string} a new durations.txt: seconds and name of each test that is not short
  */
 export function formatDurations(results) {
-    return results.filter(({ job, seconds }) => !job.background && seconds > SHORT_SECONDS).sort((a, b) => b.seconds - a.seconds)
+    return results.filter(({ job, seconds }) => !['build', 'lint'].includes(job.suite) && seconds > SHORT_SECONDS).sort((a, b) => b.seconds - a.seconds)
         .map(({ job, seconds }) => `${seconds.toFixed().padStart(4)} ${job.name}\n`).join('');
 }

@@ -26,10 +26,15 @@ export function failureMessages(output) {
     return lines.flatMap((line, i) => (isMessage(line) ? [] : [isMessage(lines[i + 1]) ? lines[i + 1].trim() : '']));
 }
 
-/** @param {AsyncIterable<{type: string, data: any}>} events */
+/**
+ * Two kinds of failure only repeat that of another test or of a hook.
+ * @type {(event: {type: string, data: any}) => boolean}
+ */
+export const isOwnFailure = ({ type, data }) => type === 'test:fail' && !['subtestsFailed', 'cancelledByParent'].includes(data.details.error.failureType);
+
+/** @param {AsyncIterable<{type: string, data: any}> | Iterable<{type: string, data: any}>} events */
 export default async function* report(events) {
-    for await (const { type, data } of events) {
-        // These two kinds only repeat the failure of another test or of a hook.
-        if (type === 'test:fail' && !['subtestsFailed', 'cancelledByParent'].includes(data.details.error.failureType)) yield `\n${describeFailure(data)}`;
+    for await (const event of events) {
+        if (isOwnFailure(event)) yield `\n${describeFailure(event.data)}`;
     }
 }

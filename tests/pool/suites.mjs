@@ -3,10 +3,11 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { lintJobs } from '../lint/jobs.mjs';
+import { MANUAL_TESTS } from '../manual/files.mjs';
 import { CORES } from './capacity.mjs';
 import { isQuick } from './quick.mjs';
 import { leftOutOfShortForm } from './short.mjs';
-import { testFileJob } from './test_files.mjs';
+import { CERTIFICATES, testFileJob } from './test_files.mjs';
 
 /** @typedef {import('./pool.mjs').Job} Job */
 
@@ -85,12 +86,27 @@ export function fileJobs(file) {
 /** @type {() => Job[]} */
 const clientJobs = () => nodeJobs(testsIn('tests/clients'), 'test-clients');
 
+/** @type {(file: string) => Job} */
+const manualJob = (file) => ({
+    name: `released ${file}`,
+    suite: 'manual',
+    command: [process.execPath, 'tests/manual/run.mjs', file],
+    env: CERTIFICATES,
+    instance: 'own',
+    startsPostgres: true,
+    installs: true,
+});
+
 /**
  * @param {Job[]} jobs
  * @returns {Job[]} with SHORT=1, those of the short form
  */
 function inChosenForm(jobs) {
-    const leftOut = process.env.QUEEN_TEST_SHORT ? leftOutOfShortForm('.') : new Set();
+    if (!process.env.QUEEN_TEST_SHORT) return jobs;
+    const { unchanged, withoutTime } = leftOutOfShortForm('.'), leftOut = new Set([...unchanged, ...withoutTime]);
+    if (withoutTime.length > 0 && process.env.QUEEN_TEST_SKIPPED) {
+        fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: SHORT=1 has no time for these changed files: ${withoutTime.join(' ')}\n`);
+    }
     return jobs.filter((job) => !leftOut.has(job.source ?? job.name));
 }
 
@@ -111,7 +127,9 @@ export const SUITES = {
         ...SUITES['test-slow'](''),
         ...clientJobs().filter((job) => !testsOurPackages(job)),
         ...nodeJobs(testsIn('tests/failover'), 'test-failover'),
+        ...SUITES.manual(''),
     ]),
+    'manual': () => Object.keys(MANUAL_TESTS).map(manualJob),
     'unit': (suite) => unitJobs(suite, process.env.QUEEN_TEST_BUILD ?? 'build'),
     'unit-sanitize': (suite) => unitJobs(suite, 'build-address-undefined', 'SANITIZE=address,undefined'),
     'lint': () => lintJobs(process.env.QUEEN_TEST_LINT_FILES?.match(/\S+/g) ?? undefined),

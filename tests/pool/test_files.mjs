@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 
 /** For the jobs that install packages. The pool takes the variable from all others. */
-const CERTIFICATES = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
+export const CERTIFICATES = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
 
 /**
  * A file that is not seen to ask for a shared instance starts one of its own.

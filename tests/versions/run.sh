@@ -1,17 +1,17 @@
 #!/bin/bash
-# Runs the SQL tests and the guards on loads on each version, and then backups and restores between the oldest and the newest.
+# Runs the SQL tests on each version, and then backups and restores between the oldest and the newest.
 # SHORT=1 leaves out the backups. Every part runs, whatever fails.
 set -euo pipefail
 VERSIONS=(14 17 18)
-suites=(test-sql bench-guards)
+suite=test-sql
 if [ -n "${QUEEN_TEST_SHORT:-}" ]; then
     VERSIONS=("${VERSIONS[0]}" "${VERSIONS[-1]}")
-    suites=(test-plans)
+    suite=test-plans
 fi
 failed=()
 for version in "${VERSIONS[@]}"; do
     QUEEN_TEST_POSTGRES=$version QUEEN_TEST_LOGS=${QUEEN_TEST_LOGS:-build/test-logs}/postgres-$version \
-        tests/pool/contained.sh node tests/pool/run.mjs tests/versions/chosen.test.mjs "${suites[@]}" || failed+=("PostgreSQL $version")
+        tests/pool/contained.sh node tests/pool/run.mjs tests/versions/chosen.test.mjs $suite || failed+=("PostgreSQL $version")
 done
 
 if [ -z "${QUEEN_TEST_SHORT:-}" ]; then
