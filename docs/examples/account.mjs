@@ -1,4 +1,4 @@
-// An account whose balance is the sum of its events, over plain HTTP, for Node 18 or later. See ../recipes/snapshots.md.
+// An account whose balance is the sum of its events, over plain HTTP, for Node 26 or later. See ../recipes/snapshots.md.
 //
 //   node account.mjs show ACCOUNT          prints the balance
 //   node account.mjs book ACCOUNT CENTS    appends a deposit, or a withdrawal if CENTS is negative
@@ -62,7 +62,6 @@ async function catchUp(account, state) {
             continue;
         }
         if (page.error) throw new Error(`fetch: ${page.error}`);
-        if (page.hasMore === undefined) throw new Error('fetch: the broker must be newer than 1.1.0');
 
         let { balance } = state;
         for (const { payload } of page.records) balance += payload.cents;

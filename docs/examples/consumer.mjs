@@ -1,4 +1,4 @@
-// A consumer loop over plain HTTP, for Node 18 or later. It runs until SIGTERM or Ctrl-C.
+// A consumer loop over plain HTTP, for Node 26 or later. It runs until SIGTERM or Ctrl-C.
 //
 //   node consumer.mjs QUEUE GROUP
 //

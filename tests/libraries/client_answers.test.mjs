@@ -6,9 +6,8 @@ import { refusal, scriptedClient } from './scripted_client.mjs';
 const MINUTE_MS = 60_000;
 
 describe('an add', () => {
-    it('throws if the job or its flow was not stored', async (t) => {
+    it('throws if the job was not stored', async (t) => {
         const { jobs, answers } = scriptedClient(t);
-        await assert.rejects(jobs.add('mail', 1, { flow: { key: 'a' } }), /without its flow/);
         answers.push = () => [{ status: 'failed', error: 'disk full' }];
         await assert.rejects(jobs.add('mail', 1), /did not store the job: disk full/);
     });
@@ -51,14 +50,28 @@ describe("a task's first use", () => {
         assert.deepEqual(warnings, ['Queen warns of the task mail: it is protected']);
     });
 
-    it('adds nothing to a broker without tasks, and works after its upgrade', async (t) => {
+    it('adds nothing while it is refused, and is made again', async (t) => {
         const { jobs, answers, sentTo } = scriptedClient(t);
         const mail = jobs.define('mail');
         answers.definitions = () => refusal(404, { code: 'no_such_route' });
-        await assert.rejects(mail.add(1), /this broker has no tasks/);
+        await assert.rejects(mail.add(1), { name: 'QueenError', status: 404 });
         assert.deepEqual(sentTo('push'), []);
         answers.definitions = () => ({ warnings: [] });
         assert.equal(await mail.add(1, { id: 'a' }), 'a');
+    });
+
+    it('is repeated only until it has an answer', async (t) => {
+        const { jobs, answers, sentTo, clock } = scriptedClient(t);
+        const mail = jobs.define('mail');
+        const script = [refusal(503), refusal(503), { warnings: [] }];
+        answers.definitions = () => script.shift();
+        const counts = [];
+        for (const ms of [0, 9999, 10_000, 20_000, 60 * MINUTE_MS]) {
+            clock.ms = ms;
+            await mail.add(1);
+            counts.push(sentTo('definitions').length);
+        }
+        assert.deepEqual(counts, [1, 1, 2, 3, 3]);
     });
 });
 

@@ -17,22 +17,21 @@ function setUp(t) {
         host.requests.push([route, queues.length]);
         const error = host.failure(route, queues);
         if (error) throw error;
-        return { changes: [], warnings: [] };
+        return { queues: {}, changes: [], warnings: [] };
     };
     return { host, definitions: new Definitions(host, 'w') };
 }
 
-it('gives a host of 0.9.0 the definitions only once, and makes itself known after the upgrade', async (t) => {
+it('sends all definitions after 30 seconds to a broker that has forgotten them, until that succeeds', async (t) => {
     const { host, definitions } = setUp(t);
-    host.failure = (route) => route !== 'definitions' && refusal(404, 'no_such_route');
     await definitions.sendFirst(tasksOf(2));
+    host.failure = () => refusal(503, 'timeout');
     for (; host.nowMs < 50_000; host.nowMs += 10_000) await definitions.answer(undefined);
     host.failure = () => null;
     for (; host.nowMs < 200_000; host.nowMs += 10_000) await definitions.answer([]);
     await definitions.answer(['q1']);
     assert.deepEqual(host.requests, [
         ['workers/w/definitions?uptimeMs=0', 2],
-        ['definitions', 2],
         ['workers/w/definitions?uptimeMs=30000', 2],
         ['workers/w/definitions?uptimeMs=60000', 2],
         ['workers/w/definitions?uptimeMs=200000', 1],

@@ -5,7 +5,6 @@ import { exit } from 'node:process';
 import { describe, it } from 'node:test';
 import { Broker } from '../../app/clients/node/http/broker.mjs';
 import { FakeJobs, Jobs } from '../../app/clients/node/index.mjs';
-import { checkout, run } from '../lib/instance.mjs';
 import { jobQueue } from '../lib/jobs.mjs';
 import { useQueen } from '../lib/queen.mjs';
 
@@ -77,9 +76,5 @@ describe('the Node package', () => {
     it("waits for a token only within the request's time limit", async () => {
         const broker = new Broker(context.instance.url, () => new Promise(() => {}), async () => new Response('{}'));
         await assert.rejects(broker.request('GET', 'workers', undefined, { seconds: 0.01 }), { name: 'TimeoutError' });
-    });
-
-    it('loads from the examples with require', { skip: !process.features.require_module && 'this Node cannot require a module' }, async () => {
-        assert.match(await run(process.execPath, ['-p', "require('./docs/examples/queen_jobs.mjs').Jobs.name"], { cwd: checkout }), /^Jobs/);
     });
 });

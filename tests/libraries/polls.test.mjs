@@ -8,7 +8,7 @@ import { Polls } from '../../app/clients/node/worker/polls.mjs';
 import { changes } from '../../app/clients/node/worker/process_state.mjs';
 
 /** Polls for twelve slots, after an answer from each of the `delivering` queues. */
-async function pollsAfter(t, delivering, heartbeat = { endsPolls: true, workerId: 'w' }) {
+async function pollsAfter(t, delivering, heartbeat = { isAccepted: true, workerId: 'w' }) {
     const rig = { now: 0, open: [], warnings: [], isStopping: false };
     t.mock.method(performance, 'now', () => rig.now);
     const sources = [...'abcdef'].map((queue) => ({ queue, priority: 0, limit: 12, isReady: true }));
@@ -47,7 +47,7 @@ it('follows its probe with the long poll, also if the first heartbeat is answere
     const rig = await pollsAfter(t, 'a', heartbeat);
     assert.deepEqual(openPolls(rig), []);
 
-    heartbeat.endsPolls = true;
+    heartbeat.isAccepted = true;
     changes.notify();
     await nextTurn();
     assert.deepEqual(openPolls(rig), ['12 slots, 30000 ms']);

@@ -16,7 +16,7 @@ export async function startRelay(t, target, tls) {
         const pass = () => forward().then(({ status, content }) => response.writeHead(status).end(content));
         if (socket.doomed) return socket.destroy();
         if (!request.url.endsWith('/push')) return pass();
-        relay.pushes.push({ items: JSON.parse(body).items, headers, socket, byFetch: 'sec-fetch-mode' in headers });
+        relay.pushes.push({ items: JSON.parse(body).items, headers, socket });
         return relay.onPush({ response, forward, pass });
     });
     await once(relay.server.listen(0, '127.0.0.1'), 'listening');

@@ -2,120 +2,48 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { SECRET, sign } from '../lib/tokens.mjs';
 import { startStub } from './stub_broker.mjs';
 
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
-const builtInFetch = fetch;
-await fetch('data:,'); // Installs the default dispatcher.
-const Agent = globalThis[DISPATCHER].constructor;
-
 const callers = new AsyncLocalStorage();
 const times = (length, call) => Promise.all(Array.from({ length }, (_, index) => call(index)));
 
-function replace(t, owner, key, value) {
-    const original = owner[key];
-    owner[key] = value;
-    t.after(() => {
-        owner[key] = original;
-    });
-}
+/* A fetch that sets this header to the caller's value. */
+const signingWith = (name) => (url, request) => fetch(url, { ...request, headers: { ...request.headers, [name]: callers.getStore() } });
 
-function withHeader(name, request) {
-    return { ...request, headers: { ...request.headers, [name]: callers.getStore() } };
-}
-
-function wrapFetch(t, header) {
-    replace(t, globalThis, 'fetch', (url, request) => builtInFetch(url, withHeader(header, request)));
-}
-
-const interceptor = (dispatch) => (request, handler) => dispatch(withHeader('caller', request), handler);
-
-// Each one sets the header `caller`.
-const CHANGES = {
-    'a wrapped fetch': (t) => wrapFetch(t, 'caller'),
-    'a composed interceptor'(t) {
-        replace(t, globalThis, DISPATCHER, new Agent().compose(interceptor));
-    },
-    "an Agent's option interceptors"(t) {
-        replace(t, globalThis, DISPATCHER, new Agent({ interceptors: { Agent: [interceptor] } }));
-    },
-    "an Agent's factory"(t) {
-        replace(t, globalThis, DISPATCHER, new Agent({ factory: () => new Agent().compose(interceptor) }));
-    },
-    'a subclass of Agent'(t) {
-        const Stock = Agent;
-        const Subclass = class Agent extends Stock {
-            dispatch(request, handler) {
-                return super.dispatch(withHeader('caller', request), handler);
-            }
-        };
-        replace(t, globalThis, DISPATCHER, new Subclass());
-    },
-    'a method that is replaced on the dispatcher in use'(t) {
-        const agent = globalThis[DISPATCHER];
-        replace(t, agent, 'dispatch', interceptor(agent.dispatch.bind(agent)));
-    },
-    "a method that is replaced on the dispatcher's class"(t) {
-        replace(t, globalThis, DISPATCHER, new Agent());
-        const { dispatch } = Agent.prototype;
-        Agent.prototype.dispatch = function (request, handler) {
-            return dispatch.call(this, withHeader('caller', request), handler);
-        };
-        t.after(() => delete Agent.prototype.dispatch);
-    },
-    'a subscriber of undici'(t) {
-        const subscriber = ({ request }) => request.addHeader('caller', callers.getStore());
-        subscribe('undici:request:create', subscriber);
-        t.after(() => unsubscribe('undici:request:create', subscriber));
-    },
-};
-
-for (const [name, install] of Object.entries(CHANGES)) {
-    describe(`with ${name}`, () => {
-        async function setUp(t, options) {
-            const stub = await startStub(t);
-            const jobs = new Jobs({ url: stub.url, ...options });
-            const addAs = (caller) => callers.run(String(caller), () => jobs.add('mail', caller));
-            await addAs('before');
-            install(t);
-            await addAs('first');
-            stub.requests = [];
-            return { stub, addAs };
-        }
-
-        it("each job has its caller's header, also in the repeat after a hang-up", async (t) => {
-            const { stub, addAs } = await setUp(t);
-            await times(5, addAs);
-            stub.doomConnections();
-            await addAs(5);
-            const senders = stub.requests.flatMap(({ items = [], headers }) =>
-                items.map(({ payload }) => `${payload}:${headers.caller}`));
-            assert.deepEqual(senders.sort(), ['0:0', '1:1', '2:2', '3:3', '4:4', '5:5']);
-        });
-
-        it('shareAdds allows one request', async (t) => {
-            const { stub, addAs } = await setUp(t, { shareAdds: true });
-            await times(8, addAs);
-            assert.deepEqual(stub.sizes(), [1, 1, 6]);
-        });
-    });
-}
-
-it("each job has its caller's header if fetch is wrapped while adds gather", async (t) => {
-    const stub = await startStub(t);
-    const jobs = new Jobs({ url: stub.url });
-    const adds = times(5, (n) => callers.run(String(n), () => jobs.add('mail', String(n))));
-    wrapFetch(t, 'caller');
-    await adds;
-    assert.deepEqual(stub.sizes(), [1, 1, 1, 1, 1]);
-    for (const { items = [], headers } of stub.requests) {
-        for (const { payload } of items) assert.equal(payload, headers.caller);
+describe('with a passed fetch', () => {
+    async function setUp(t, options) {
+        const stub = await startStub(t);
+        const jobs = new Jobs({ url: stub.url, fetch: signingWith('caller'), ...options });
+        return { stub, addAs: (caller) => callers.run(String(caller), () => jobs.add('mail', caller)) };
     }
+
+    it("each job has its caller's header, also in the repeat after a hang-up", async (t) => {
+        const { stub, addAs } = await setUp(t);
+        await times(5, addAs);
+        stub.doomConnections();
+        await addAs(5);
+        const senders = stub.requests.flatMap(({ items = [], headers }) =>
+            items.map(({ payload }) => `${payload}:${headers.caller}`));
+        assert.deepEqual(senders.sort(), ['0:0', '1:1', '2:2', '3:3', '4:4', '5:5']);
+    });
+
+    it('shareAdds allows one request', async (t) => {
+        const { stub, addAs } = await setUp(t, { shareAdds: true });
+        await times(8, addAs);
+        assert.deepEqual(stub.sizes(), [1, 1, 6]);
+    });
+});
+
+it('a replaced global fetch sees no request, and adds are shared beside it', async (t) => {
+    const stub = await startStub(t);
+    const { mock } = t.mock.method(globalThis, 'fetch');
+    const jobs = new Jobs({ url: stub.url });
+    await times(8, (n) => jobs.add('mail', n));
+    assert.deepEqual([mock.callCount(), stub.sizes()], [0, [1, 1, 6]]);
 });
 
 describe('the option shareAdds', () => {
@@ -149,10 +77,9 @@ describe("a task's first adds", () => {
     const tokenOf = (tenant, exp = 4e9) => sign({ role: 'read-write', tenant, exp });
     const define = (options) => new Jobs({ url: context.instance.url, ...options }).define('mail');
 
-    it('reach each of several tenants through a wrapped fetch', async (t) => {
+    it('reach each of several tenants through a passed fetch', async () => {
         const headers = await times(5, async () => `Bearer ${await tokenOf(randomUUID())}`);
-        const task = define();
-        wrapFetch(t, 'Authorization');
+        const task = define({ fetch: signingWith('Authorization') });
         await times(20, (n) => callers.run(headers[n % 5], () => task.add(n % 5)));
         for (const [tenant, header] of headers.entries()) {
             const { jobs } = await callers.run(header, () => task.list());

@@ -1,55 +1,29 @@
 // The rules of the Node package's requests. No broker runs.
 import assert from 'node:assert/strict';
-import { AsyncLocalStorage } from 'node:async_hooks';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import net from 'node:net';
 import { describe, it } from 'node:test';
-import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { Broker } from '../../app/clients/node/http/broker.mjs';
 import { fromJson, toJson } from '../../app/clients/node/http/json.mjs';
 import { Jobs } from '../../app/clients/node/index.mjs';
 import { resultsOf, startStub } from './stub_broker.mjs';
 
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
-const builtInFetch = fetch;
-
 const times = (length, call) => Promise.all(Array.from({ length }, (_, index) => call(index)));
 const hangUp = ({ response }) => response.destroy();
-const read = (url) => new Broker(url).request('GET', 'jobs/mail');
-
-function replace(t, owner, key, value) {
-    const original = owner[key];
-    owner[key] = value;
-    t.after(() => {
-        owner[key] = original;
-    });
-}
+const read = (url, send) => new Broker(url, '', send).request('GET', 'jobs/mail');
 
 const TRANSPORTS = {
-    'node:http'() {},
-    'a traced fetch'(t) {
-        const trace = () => {};
-        subscribe('undici:request:create', trace);
-        t.after(() => unsubscribe('undici:request:create', trace));
-    },
-    'a wrapped fetch'(t) {
-        replace(t, globalThis, 'fetch', (...request) => builtInFetch(...request));
-    },
-    async 'a dispatcher with options'(t) {
-        await fetch('data:,'); // Installs the default dispatcher.
-        const Agent = globalThis[DISPATCHER].constructor;
-        replace(t, globalThis, DISPATCHER, new Agent({ connect: { timeout: 60000 } }));
-    },
+    "the package's client": {},
+    'a passed fetch': { fetch, shareAdds: true },
 };
 
-for (const [name, install] of Object.entries(TRANSPORTS)) {
+for (const [name, options] of Object.entries(TRANSPORTS)) {
     describe(`over ${name}`, () => {
         async function setUp(t) {
-            await install(t);
             const stub = await startStub(t);
-            const jobs = new Jobs({ url: stub.url, shareAdds: name === 'a wrapped fetch' || undefined });
-            await times(4, () => read(stub.url)); // Leaves several idle connections.
+            const jobs = new Jobs({ url: stub.url, ...options });
+            await times(4, () => read(stub.url, options.fetch)); // Leaves several idle connections.
             stub.requests = [];
             return { stub, add: (payload) => jobs.add('mail', payload) };
         }
@@ -67,23 +41,32 @@ for (const [name, install] of Object.entries(TRANSPORTS)) {
             await add(1);
             assert.deepEqual(stub.sizes(), [1]);
         });
-
-        it('a read outlasts them too', async (t) => {
-            const { stub } = await setUp(t);
-            t.mock.method(performance, 'now', () => 0);
-            stub.doomConnections();
-            assert.deepEqual(await read(stub.url), { options: stub.options });
-        });
-
-        it('a write avoids connections that were closed while the loop was blocked', async (t) => {
-            const { stub } = await setUp(t);
-            stub.server.closeAllConnections();
-            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
-            await new Broker(stub.url).request('POST', 'timers', []);
-            assert.equal(stub.requests.length, 1);
-        });
     });
 }
+
+describe("the package's client", () => {
+    async function stubWithIdleConnections(t) {
+        const stub = await startStub(t);
+        await times(4, () => read(stub.url));
+        stub.requests = [];
+        return stub;
+    }
+
+    it('reads although its connections end as they are used', async (t) => {
+        const stub = await stubWithIdleConnections(t);
+        t.mock.method(performance, 'now', () => 0);
+        stub.doomConnections();
+        assert.deepEqual(await read(stub.url), { options: stub.options });
+    });
+
+    it('avoids connections that were closed while the loop was blocked', async (t) => {
+        const stub = await stubWithIdleConnections(t);
+        stub.server.closeAllConnections();
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+        await new Broker(stub.url).request('POST', 'timers', []);
+        assert.equal(stub.requests.length, 1);
+    });
+});
 
 describe('after a hang-up', () => {
     it('a read is repeated once, and a write is not', async (t) => {
@@ -135,31 +118,16 @@ describe('after a hang-up', () => {
 describe("the application's own fetch", () => {
     it('gets a call for each job if it is a mock', async (t) => {
         const payloads = [];
-        replace(t, globalThis, 'fetch', async (_url, { body = '{}' }) => {
+        async function mock(_url, { body = '{}' }) {
             const { items } = JSON.parse(body);
             if (!items) return Response.json({ options: { leaseScope: 'message' } });
             payloads.push(items[0].payload);
             return Response.json(resultsOf(items));
-        });
-        const jobs = new Jobs({ url: (await startStub(t)).url });
+        }
+        const jobs = new Jobs({ url: (await startStub(t)).url, fetch: mock });
         await jobs.add('mail', 'first');
         await times(5, (n) => jobs.add('mail', n));
         assert.deepEqual(payloads, ['first', 0, 1, 2, 3, 4]);
-    });
-
-    it("runs in each caller's context if it is passed, also for a repeat", async (t) => {
-        const stub = await startStub(t);
-        const users = new AsyncLocalStorage();
-        const signing = (url, request) =>
-            fetch(url, { ...request, headers: { user: users.getStore() } });
-        const jobs = new Jobs({ url: stub.url, fetch: signing });
-        const addAs = (user) => users.run(user, () => jobs.add('mail', user));
-        await times(5, addAs);
-        stub.doomConnections();
-        await addAs(5);
-        const pushes = stub.requests.filter(({ items }) => items);
-        const senders = pushes.map(({ items, headers }) => `${items[0].payload}:${headers.user}`);
-        assert.deepEqual(senders.sort(), ['0:0', '1:1', '2:2', '3:3', '4:4', '5:5']);
     });
 
     it('is told to cache nothing', async (t) => {
@@ -190,16 +158,10 @@ it('only jobs of one kind share a request', async (t) => {
 });
 
 describe('the ten seconds for connecting', () => {
-    /* Returns a function that lets seconds pass for setInterval. Node 18 cannot mock timers. */
+    /* Returns a function that lets seconds pass for setInterval. */
     function controlIntervals(t) {
-        const intervals = new Set();
-        t.mock.method(globalThis, 'setInterval', (tick, ms) => {
-            assert.equal(ms, 1000);
-            intervals.add(tick);
-            return tick;
-        });
-        t.mock.method(globalThis, 'clearInterval', (tick) => intervals.delete(tick));
-        return (seconds) => times(seconds, () => intervals.forEach((tick) => tick()));
+        t.mock.timers.enable({ apis: ['setInterval'] });
+        return (seconds) => times(seconds, () => t.mock.timers.tick(1000));
     }
 
     it('do not limit the wait for an answer', async (t) => {
@@ -219,41 +181,22 @@ describe('the ten seconds for connecting', () => {
         await once(socket, 'data');
         await pass(10);
         socket.end('This is not TLS.');
-        assert.equal((await failure).cause.code, 'UND_ERR_CONNECT_TIMEOUT');
+        assert.equal((await failure).cause.code, 'ETIMEDOUT');
     });
 });
 
 describe('an answer', () => {
-    it('is decoded in each encoding of fetch', async (t) => {
+    it('is decoded if it is compressed', async (t) => {
         const stub = await startStub(t);
         const readEncoded = (encoding, content, status = 200) => {
             stub.onRequest = ({ response }) =>
                 response.writeHead(status, { 'Content-Encoding': encoding }).end(content);
             return read(stub.url);
         };
-        assert.equal(await readEncoded('deflate', deflateSync('7')), 7);
-        assert.equal(await readEncoded('GZIP, br', brotliCompressSync(gzipSync('7'))), 7);
+        assert.equal(await readEncoded('GZIP', gzipSync('7')), 7);
         assert.equal(await readEncoded('identity', '7'), 7);
         assert.equal(await readEncoded('gzip', '', 204), null);
         await assert.rejects(readEncoded('gzip', 'not gzip'), /TypeError: terminated/);
-    });
-
-    it('redirects by the rules of fetch, and keeps the token within the origin', async (t) => {
-        const stub = await startStub(t);
-        for (const [status, sent, arrived] of [
-            [302, 'POST', 'GET'],
-            [302, 'PUT', 'PUT'],
-            [303, 'PUT', 'GET'],
-            [308, 'POST', 'POST'],
-        ]) {
-            stub.onRequest = ({ url, response, answer }) => {
-                if (url === '/moved') answer();
-                else response.writeHead(status, { Location: '/moved' }).end();
-            };
-            await new Broker(stub.url, 'secret').request(sent, 'timers', {});
-            const { method, headers } = stub.requests.at(-1);
-            assert.deepEqual([method, headers.authorization], [arrived, 'Bearer secret']);
-        }
     });
 
     it('loses the token if it is an error, unless the token could be a word', async (t) => {

@@ -1,7 +1,9 @@
-// The Node package's requests, which bypass fetch and must behave like it.
+// The Node package's own HTTP client, in front of a broker.
 import assert from 'node:assert/strict';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
+import net from 'node:net';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { Broker } from '../../app/clients/node/http/broker.mjs';
@@ -12,6 +14,33 @@ import { jobQueue } from '../lib/jobs.mjs';
 import { freePort } from '../lib/ports.mjs';
 import { unique, useQueen } from '../lib/queen.mjs';
 import { startRelay } from './relay.mjs';
+
+/* A forward proxy for one target. `methods` has that of each request or tunnel. */
+async function startProxy(t, target) {
+    const methods = [], { hostname, port } = new URL(target);
+    const server = http.createServer((request, response) => {
+        const { method, headers } = request;
+        methods.push(method);
+        request.pipe(http.request(target + new URL(request.url).pathname, { method, headers, agent: false },
+            (answer) => answer.pipe(response.writeHead(answer.statusCode))));
+    });
+    server.on('connect', ({ method }, socket) => {
+        methods.push(method);
+        const onward = net.connect(port, hostname, () => socket.write('HTTP/1.1 200 OK\r\n\r\n'));
+        for (const [from, to] of [[socket, onward], [onward, socket]]) from.on('error', () => to.destroy()).pipe(to);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    const url = `http://127.0.0.1:${server.address().port}`;
+    return { methods, env: { http_proxy: url, https_proxy: url, no_proxy: '', NO_PROXY: '', NODE_USE_ENV_PROXY: '' } };
+}
+
+async function certificate(t) {
+    const cwd = scratchWith();
+    t.after(() => fs.rmSync(cwd, { recursive: true }));
+    await run('openssl', 'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert'.split(' '), { cwd });
+    return { tls: { key: fs.readFileSync(`${cwd}/key`), cert: fs.readFileSync(`${cwd}/cert`) }, env: { NODE_EXTRA_CA_CERTS: `${cwd}/cert` } };
+}
 
 describe("the Node package's transport", () => {
     const context = useQueen();
@@ -26,37 +55,63 @@ describe("the Node package's transport", () => {
         return { relay, jobs, program, add: () => jobs.add(queue, 1), count: async () => (await jobs.define(queue).list()).jobs.length };
     }
 
-    it('uses fetch only while the application has replaced, configured or traced it', async (t) => {
-        const { relay, add, program } = await setUp(t), usesFetch = (call = add) => call().then(() => relay.pushes.at(-1).byFetch);
-        assert.equal(await usesFetch(), false);
-        assert.ok(await usesFetch(() => program('const real = fetch; globalThis.fetch = function fetch(...all) { return real(...all); }')));
-        const original = fetch, key = Symbol.for('undici.globalDispatcher.1'), trace = () => {};
-        globalThis.fetch = (...request) => original(...request);
-        assert.ok(await usesFetch().finally(() => { globalThis.fetch = original; }));
-        const dispatcher = globalThis[key];
-        globalThis[key] = new dispatcher.constructor({ connect: { timeout: 60000 } });
-        assert.ok(await usesFetch().finally(() => { globalThis[key] = dispatcher; }));
-        assert.equal(await usesFetch(), false);
-        subscribe('undici:request:create', trace);
-        assert.ok(await usesFetch().finally(() => unsubscribe('undici:request:create', trace)));
+    it('needs no global fetch and no global agent', async (t) => {
+        const { program, count } = await setUp(t);
+        await program("delete globalThis.fetch; process.getBuiltinModule('http').globalAgent.addRequest = null");
+        assert.equal(await count(), 1);
     });
 
     it('checks certificates, trusts extra ones, and lets an idle process exit', async (t) => {
-        const cwd = scratchWith();
-        t.after(() => fs.rmSync(cwd, { recursive: true }));
-        await run('openssl', 'req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout key -out cert'.split(' '), { cwd });
-        const { add, program } = await setUp(t, {}, { key: fs.readFileSync(`${cwd}/key`), cert: fs.readFileSync(`${cwd}/cert`) });
+        const { tls, env } = await certificate(t), { add, program } = await setUp(t, {}, tls);
         await assert.rejects(add(), ({ cause }) => cause.code === 'DEPTH_ZERO_SELF_SIGNED_CERT');
-        assert.doesNotMatch(await program('', { NODE_EXTRA_CA_CERTS: `${cwd}/cert` }), /TCP|Timeout/);
+        assert.doesNotMatch(await program('', env), /TCP|Timeout/);
     });
 
-    it('reads a compressed answer, and follows a redirect to another origin without the token', async (t) => {
-        const { relay, add, count } = await setUp(t), other = await startRelay(t, context.instance.url);
+    it("uses the environment's proxy only if Node is told to", async (t) => {
+        const { relay, program } = await setUp(t), proxy = await startProxy(t, relay.url);
+        for (const [env, isUsed] of [
+            [{}, false],
+            [{ NODE_USE_ENV_PROXY: '1' }, true],
+            [{ NODE_OPTIONS: '--use-env-proxy' }, true],
+            [{ NODE_USE_ENV_PROXY: '1', NODE_OPTIONS: '--no-use-env-proxy' }, false],
+            [{ NODE_USE_ENV_PROXY: '1', no_proxy: '127.0.0.1' }, false],
+        ]) {
+            await program('', { ...proxy.env, ...env });
+            assert.equal(proxy.methods.splice(0).includes('POST'), isUsed, JSON.stringify(env));
+        }
+    });
+
+    it("stops counting the seconds for connecting when a proxy's tunnel is open", async (t) => {
+        const { tls, env } = await certificate(t), { relay, program } = await setUp(t, {}, tls), proxy = await startProxy(t, relay.url);
+        // The seconds pass as soon as the request is sent.
+        const clock = `const ticks = new Set();
+            globalThis.setInterval = (tick) => ticks.add(tick) && tick;
+            globalThis.clearInterval = (tick) => ticks.delete(tick);
+            process.getBuiltinModule('diagnostics_channel').subscribe('http.client.request.created', ({ request }) =>
+                request.on('finish', () => { for (let second = 0; second < 30; second++) ticks.forEach((tick) => tick()); }))`;
+        await program(clock, { ...env, ...proxy.env, NODE_USE_ENV_PROXY: '1' });
+        assert.deepEqual([proxy.methods[0], relay.pushes.length], ['CONNECT', 1]);
+    });
+
+    it('reads a compressed answer', async (t) => {
+        const { relay, add, count } = await setUp(t);
         relay.onPush = async ({ response, forward }) => response.writeHead(201, { 'Content-Encoding': 'gzip' }).end(gzipSync((await forward()).content));
         await add();
-        relay.onPush = ({ response }) => response.writeHead(307, { Location: `${other.url}/api/v1/push` }).end();
-        await add();
-        assert.deepEqual([await count(), other.pushes[0].headers.authorization], [2, undefined]);
+        assert.equal(await count(), 1);
+    });
+
+    it('follows no redirect, and says where it leads', async (t) => {
+        const { relay, add, count } = await setUp(t), Location = `${context.instance.url}/api/v1/push`;
+        relay.onPush = ({ response }) => response.writeHead(307, { Location }).end();
+        await assert.rejects(add(), { name: 'QueenError', status: 307, message: new RegExp(`redirect to ${Location}; set url`) });
+        assert.equal(await count(), 0);
+    });
+
+    it('refuses a URL that it cannot use, and does not quote it', async (t) => {
+        const { host } = new URL((await setUp(t)).relay.url);
+        for (const url of [host, `ftp://${host}`, `http://ada:secret@${host}`, `http://secret@${host}:port`]) {
+            await assert.rejects(new Jobs({ url }).add('mail', 1), new TypeError("the broker's URL must be an http or https URL without a user or password"));
+        }
     });
 
     it('throws what fetch throws', async (t) => {

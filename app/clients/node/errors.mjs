@@ -1,5 +1,5 @@
 // The package's errors, and the text that is stored for a thrown value.
-import { inspect, types } from 'node:util';
+import { inspect } from 'node:util';
 
 const MAX_CAUSES = 5;
 const MAX_CAUSE_DEPTH = 3;
@@ -124,7 +124,7 @@ export function requestFailure(error) {
  */
 export function errorText(error, depth = 0) {
     try {
-        const isError = error instanceof Error || types.isNativeError(error);
+        const isError = error instanceof Error || Error.isError(error);
         if (!isError) return valueText(error);
 
         const causes = depth < MAX_CAUSE_DEPTH ? causesOf(error) : [];

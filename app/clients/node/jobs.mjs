@@ -40,10 +40,11 @@ const DEFAULT_URL = 'http://127.0.0.1:6632';
  * @property {Token | undefined} [token] The default is `QUEEN_TOKEN`. A function is called for
  *     each request, and may be async.
  * @property {string | undefined} [group] The consumer group. The default is each queue's oldest.
- * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, if it is given.
+ * @property {typeof globalThis.fetch | undefined} [fetch] Makes all requests, in place of the
+ *     package's own client. Pass a wrapper or a mock here: the global `fetch` is never used.
  * @property {boolean | undefined} [shareAdds] Whether concurrent adds may share a request. By
- *     default they do, unless your code can change requests, as a wrapper of `fetch` can. Set it
- *     to true only if that code treats all callers alike.
+ *     default they do, unless you pass `fetch`. Set it to true only if that function treats all
+ *     callers alike.
  */
 
 /** @typedef {ReturnType<typeof partsOf>} Parts */

@@ -117,11 +117,6 @@ describe('the account examples', { timeout: 240000 }, () => {
                 assert.equal(await run(t, program, ['show', account]), 'exit 1: events are missing, and no snapshot covers them');
             });
 
-            it('takes no page of an old host for the whole history', async (t) => {
-                const oldPage = () => answer(200, { entries: [{ records: [], logStartOffset: 0, highWatermark: 9, partitionId: null }] });
-                assert.equal(await run(t, program, ['book', unique(), '1'], { 'fetch 1': oldPage }), 'exit 1: fetch: the broker must be newer than 1.1.0');
-            });
-
             it('keeps the events that a group has not finished', async (t) => {
                 const account = await accountWith(10);
                 await queen.popPartition('ledger', account, { consumerGroup: 'audit', batch: 1 }, bearer(token));

@@ -56,12 +56,6 @@ export async function addJobs(broker, queue, items) {
 
     const failure = results.find(({ status }) => status === 'failed');
     if (failure) throw new Error(`Queen did not store the job: ${failure.error}`);
-    const hasLostFlow = items.some((item, index) => item.flow && !results[index].flow);
-    if (hasLostFlow) {
-        throw new Error(
-            'Queen stored the job without its flow; upgrade every host to 0.8.0 or later',
-        );
-    }
 
     return results.map((result) => ({
         id: result.transaction_id,

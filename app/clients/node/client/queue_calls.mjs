@@ -107,11 +107,11 @@ export async function listWorkers({ callers }, queue) {
 }
 
 /**
- * @param {Omit<TaskWorker, 'stuck'> & { stuckQueues?: string[] }} worker
+ * @param {Omit<TaskWorker, 'stuck'> & { stuckQueues: string[] }} worker
  * @param {string} queue
  * @returns {TaskWorker}
  */
-function taskWorkerOf({ stuckQueues = [], ...worker }, queue) {
+function taskWorkerOf({ stuckQueues, ...worker }, queue) {
     const { id, kind, host, pid, state, concurrency, running, startedAt, lastSeenAt } = worker;
     const stuck = stuckQueues.includes(queue);
     return { id, kind, host, pid, state, stuck, concurrency, running, startedAt, lastSeenAt };

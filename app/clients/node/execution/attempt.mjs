@@ -41,12 +41,8 @@ export class Attempt {
     #context = new AsyncResource('QueenJob');
     #controller = new AbortController();
     #ended = false;
-    /** @type {(outcome: Outcome) => void} */
-    #resolve = () => {};
-    /** @type {Promise<Outcome>} */
-    #outcome = new Promise((resolve) => {
-        this.#resolve = resolve;
-    });
+    /** @type {PromiseWithResolvers<Outcome>} */
+    #outcome = Promise.withResolvers();
     /**
      * The outcome of postpone() or process.exit(), even if the handler catches what they throw.
      * @type {Outcome | undefined}
@@ -100,7 +96,7 @@ export class Attempt {
             this.running = undefined;
             this.#end(outcome);
         });
-        return this.#outcome;
+        return this.#outcome.promise;
     }
 
     /**
@@ -203,7 +199,7 @@ export class Attempt {
     /** @param {Outcome} outcome */
     #end(outcome) {
         this.#ended = true;
-        this.#resolve(this.#verdict ?? outcome);
+        this.#outcome.resolve(this.#verdict ?? outcome);
     }
 
     /** @param {unknown} thrown */
@@ -276,7 +272,7 @@ export class Attempt {
  * @returns {Outcome}
  */
 function failureOf(thrown) {
-    const isPermanent = types.isNativeError(thrown) && thrown instanceof PermanentError;
+    const isPermanent = Error.isError(thrown) && thrown instanceof PermanentError;
     return { status: isPermanent ? 'dlq' : 'failed', thrown };
 }
 

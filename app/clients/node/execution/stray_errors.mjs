@@ -100,7 +100,6 @@ function remove() {
     for (const restore of restores) restore();
     syncBuiltinESMExports();
     process.off('uncaughtExceptionMonitor', claimError);
-    owners.disable(); // Up to Node 22, a storage in use slows every promise.
 }
 
 /**

@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { QueenError } from '../errors.mjs';
 import { cleanToken, withoutPassword, withoutToken } from './credentials.mjs';
-import { mayChangeRequests } from './global_fetch.mjs';
 import { fromJson, toJson } from './json.mjs';
 import { sleep } from './timers.mjs';
 import { isHangUp, sendRequest } from './transport.mjs';
@@ -11,12 +10,6 @@ import { untraced } from './untraced.mjs';
 /** @import { Answer, Request } from './transport.mjs' */
 
 export const POLL_SECONDS = 30;
-/** Older hosts say this of a worker's acks and polls. The application cannot act on it. */
-const OLD_HOST_WARNINGS = [
-    'field "offset" is not used here and was ignored',
-    'field "unstarted" is not used here and was ignored',
-    'query parameter "workerId" is not used here and was ignored',
-];
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
 const REPEATABLE_WRITE = 'definitions/create'; // It leaves an existing queue as it is.
 const REPEAT_WITHIN_MS = 9000; // A later repeat of a poll would not end within REQUEST_SECONDS.
@@ -79,9 +72,9 @@ export class Broker {
         return this.#fetch;
     }
 
-    /** The application's code may be a mock, or may add the tenant or token of each caller. */
+    /** A passed fetch may be a mock, or may add the tenant or token of each caller. */
     get sharesAdds() {
-        return this.#shareAdds ?? (!this.#fetch && !mayChangeRequests());
+        return this.#shareAdds ?? !this.#fetch;
     }
 
     /** For background work. The copy can be closed by itself, and its requests have no spans. */
@@ -215,11 +208,12 @@ export class Broker {
      * @param {string} token
      */
     async #read(answer, token) {
-        const warnings = String(answer.headers.get('Queen-Warning') ?? '').split(', ');
-        const warning = warnings.filter((text) => !OLD_HOST_WARNINGS.includes(text)).join(', ');
+        const warning = answer.headers.get('Queen-Warning');
         if (warning) this.warn(`Queen warns: ${warning}`);
         const text = await answer.text();
-        if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));
+        if (!answer.ok) {
+            throw new QueenError(answer.status, withoutToken(redirectOf(answer) ?? text, token));
+        }
         if (answer.status === 204) return null;
         return fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
     }
@@ -244,6 +238,16 @@ export class Broker {
             this.#requests.delete(controller);
         }
     }
+}
+
+/**
+ * Describes the answer if it is a redirect, which the package does not follow.
+ * @param {Answer} answer
+ */
+function redirectOf({ status, headers }) {
+    const location = status < 400 && headers.get('Location');
+    if (!location) return undefined;
+    return `a redirect to ${location}; set url or QUEEN_URL to the broker's final address`;
 }
 
 /** @param {number} seconds */

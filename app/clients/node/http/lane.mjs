@@ -17,7 +17,7 @@ const REFUSALS = [400, 403, 413, 429];
  * @property {string} json
  * @property {number} bytes
  * @property {string[]} names
- * @property {(results?: any[] | Promise<any[]>) => void} resolve
+ * @property {(results: any[] | Promise<any[]>) => void} resolve
  * @property {(error: unknown) => void} reject
  */
 
@@ -49,7 +49,6 @@ class Batch {
 /** The adds that may share a request. */
 export class Lane {
     #post;
-    #mayShare;
     #onIdle;
     #openRequests = 0;
     /** @type {Batch | undefined} */
@@ -59,20 +58,17 @@ export class Lane {
 
     /**
      * @param {Post} post
-     * @param {() => boolean} mayShare can turn false while adds gather
      * @param {() => void} onIdle is called when no add is left
      */
-    constructor(post, mayShare, onIdle) {
+    constructor(post, onIdle) {
         this.#post = post;
-        this.#mayShare = mayShare;
         this.#onIdle = onIdle;
     }
 
     /**
      * @param {string} json of one job
      * @param {string[]} names its id and its unique key
-     * @returns {Promise<any[] | undefined>} what a push of only this job would return, or
-     *     undefined if the caller must send it
+     * @returns {Promise<any[]>} what a push of only this job would return
      */
     add(json, names) {
         return new Promise((resolve, reject) => {
@@ -100,12 +96,7 @@ export class Lane {
         const { adds } = this.#batch;
         this.#batch = undefined;
         clearTimeout(this.#timer);
-        if (this.#mayShare()) {
-            void untraced(() => this.#send(adds));
-            return;
-        }
-        for (const add of adds) add.resolve();
-        if (this.#openRequests === 0) this.#onIdle();
+        void untraced(() => this.#send(adds));
     }
 
     /**

@@ -52,8 +52,7 @@ export async function push(broker, queue, items) {
 
     const [{ transactionId, uniqueKey }] = items;
     const names = [transactionId, uniqueKey ?? transactionId].map(String);
-    const results = await laneOf(target, kinds[0]).add(json, names);
-    return results ?? post(target, json);
+    return laneOf(target, kinds[0]).add(json, names);
 }
 
 /**
@@ -73,27 +72,9 @@ function kindOf({ flow, delaySeconds, deliverAt }) {
 function laneOf(target, kind) {
     const { broker, token, queue } = target;
     const key = [broker.url, broker.task, token, kind, queue].join('\n');
-    const lanes = lanesOf(broker.fetch ?? sendRequest);
-    let lane = lanes.get(key);
-    if (!lane) {
-        lane = new Lane(
-            (json) => post(target, json),
-            () => broker.sharesAdds,
-            () => lanes.delete(key),
-        );
-        lanes.set(key, lane);
-    }
-    return lane;
-}
-
-/** @param {object} send */
-function lanesOf(send) {
-    let lanes = lanesByFetch.get(send);
-    if (!lanes) {
-        lanes = new Map();
-        lanesByFetch.set(send, lanes);
-    }
-    return lanes;
+    const lanes = lanesByFetch.getOrInsertComputed(broker.fetch ?? sendRequest, () => new Map());
+    const send = (/** @type {string} */ json) => post(target, json);
+    return lanes.getOrInsertComputed(key, () => new Lane(send, () => lanes.delete(key)));
 }
 
 /**
@@ -110,7 +91,7 @@ async function post(target, json) {
     } catch (error) {
         const mayRepeat = isHangUp(error) && (await dropsRepeats(target));
         if (!mayRepeat) throw error;
-        await wholeTurn(); // fetch then reuses the look-up's connection, which is known to work.
+        await wholeTurn(); // A passed fetch then reuses the look-up's connection, which works.
         return send();
     }
 }

@@ -1,25 +1,17 @@
-// Sends a request. If the application cannot tell, it uses node:http, which costs a fraction of
-// fetch's CPU time. Answers and errors then look like those of fetch.
+// The package's HTTP client. It uses node:http, which costs a fraction of fetch's CPU time.
+// Its answers and errors look like those of fetch, which an application can pass instead.
 import http from 'node:http';
 import https from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';
-import { isFetchMocked, mayBypassFetch, sendByFetch } from './global_fetch.mjs';
 import { wholeTurn } from './timers.mjs';
 
 const IDLE_MS = 4000; // Less than most servers keep an idle connection.
 const CONNECT_SECONDS = 10;
 const FRESH_MS = 5; // For this long after an answer, the loop's view of the connections is current.
-const REDIRECTS = [301, 302, 303, 307, 308];
 const HANG_UP_CODES = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
-const FETCH_HEADERS = { Accept: '*/*', 'Accept-Encoding': 'gzip', 'User-Agent': 'node' };
-const DECODERS = new Map([
-    ['gzip', zlib.gunzip],
-    ['x-gzip', zlib.gunzip],
-    ['deflate', zlib.inflate],
-    ['br', zlib.brotliDecompress],
-]);
+const COMMON_HEADERS = { Accept: '*/*', 'Accept-Encoding': 'gzip', 'User-Agent': 'node' };
 
 /**
  * @typedef {object} Request
@@ -37,24 +29,31 @@ const DECODERS = new Map([
  */
 
 const utf8 = new TextDecoder();
+const gunzip = promisify(zlib.gunzip);
+const agentOptions = { keepAlive: true, timeout: IDLE_MS, proxyEnv: proxyEnv() };
 const agents = new Map([
-    ['http:', new http.Agent({ keepAlive: true, timeout: IDLE_MS })],
-    ['https:', new https.Agent({ keepAlive: true, timeout: IDLE_MS })],
+    ['http:', new http.Agent(agentOptions)],
+    ['https:', new https.Agent(agentOptions)],
 ]);
 let answeredAt = 0;
 
+/** As in Node's own clients, HTTP_PROXY and its kin apply only if the user has asked for that. */
+function proxyEnv() {
+    const { env, execArgv } = process;
+    const flags = [...(env.NODE_OPTIONS ?? '').split(' '), ...execArgv];
+    const flag = flags.findLast((each) => /^--(no-)?use-env-proxy$/.test(each));
+    const isWanted = flag ? flag === '--use-env-proxy' : env.NODE_USE_ENV_PROXY === '1';
+    return isWanted ? env : undefined;
+}
+
 /**
- * Returns undefined for a URL that fetch would refuse, so that the error is fetch's own.
- * @param {string} text
+ * The error does not quote the address, which may contain a password.
+ * @param {string} address
  */
-function plainUrlOf(text) {
-    try {
-        const url = new URL(text);
-        const isPlain = agents.has(url.protocol) && !url.username && !url.password;
-        return isPlain ? url : undefined;
-    } catch {
-        return undefined;
-    }
+function urlOf(address) {
+    const url = URL.parse(address);
+    if (url && agents.has(url.protocol) && !url.username && !url.password) return url;
+    throw new TypeError("the broker's URL must be an http or https URL without a user or password");
 }
 
 /**
@@ -71,24 +70,11 @@ export function isHangUp(error) {
  * @returns {Promise<Answer>}
  */
 export async function sendRequest(address, request) {
-    if (isFetchMocked()) return sendByFetch(address, request);
+    const url = urlOf(address);
     await noticeClosedConnections();
-    const url = mayBypassFetch() && plainUrlOf(address);
-    const answer = await (url ? sendDirectly(url, request) : sendByFetch(address, request));
-    answeredAt = performance.now();
-    return answer;
-}
-
-/**
- * @param {URL} url
- * @param {Request} request
- * @returns {Promise<Answer>}
- */
-async function sendDirectly(url, request) {
     const { response, content } = await exchange(url, request);
+    answeredAt = performance.now();
     const { statusCode: status = 0, headers } = response;
-    const location = REDIRECTS.includes(status) && headers.location;
-    if (location) return follow(url, new URL(location, url), status, request);
     return {
         ok: status < 300,
         status,
@@ -166,14 +152,15 @@ function start(url, { method, headers, body }) {
     const { protocol, hostname, port, path } = urlToHttpOptions(url);
     const content = body === undefined ? undefined : Buffer.from(body);
     const length = content && { 'Content-Length': content.length };
-    const outgoing = new http.ClientRequest({
+    // Tracers replace request(), so it is looked up for each call.
+    const outgoing = (protocol === 'https:' ? https : http).request({
         protocol,
         hostname,
         port,
         path,
         method,
         agent: agents.get(url.protocol),
-        headers: { ...headers, ...FETCH_HEADERS, ...length },
+        headers: { ...headers, ...COMMON_HEADERS, ...length },
     });
     return outgoing.end(content);
 }
@@ -190,48 +177,25 @@ function limitConnecting(outgoing, protocol, fail) {
     const timer = setInterval(() => {
         secondsLeft -= 1;
         if (secondsLeft > 0) return;
-        const error = new Error('Connect Timeout Error');
-        fail(Object.assign(error, { code: 'UND_ERR_CONNECT_TIMEOUT' }));
+        const error = new Error(`no connection within ${CONNECT_SECONDS} seconds`);
+        fail(Object.assign(error, { code: 'ETIMEDOUT' }));
     }, 1000);
     const stop = () => clearInterval(timer);
     const opened = protocol === 'https:' ? 'secureConnect' : 'connect';
-    outgoing.on('socket', (socket) => socket.once(opened, stop));
+    // A tunnel through a proxy is open already when the request gets it.
+    outgoing.on('socket', (socket) => (socket.connecting ? socket.once(opened, stop) : stop()));
     outgoing.on('close', stop);
 }
 
 /**
- * Hands a redirect over to fetch, by fetch's rules.
- * @param {URL} from
- * @param {URL} to
- * @param {number} status
- * @param {Request} request
- * @returns {Promise<Answer>}
- */
-function follow(from, to, status, request) {
-    const next = { ...request, headers: { ...request.headers } };
-    if (to.origin !== from.origin) delete next.headers.Authorization;
-    const becomesGet = status === 303 || (status < 303 && request.method === 'POST');
-    if (becomesGet) {
-        next.method = 'GET';
-        next.body = undefined;
-    }
-    return fetch(to, next);
-}
-
-/**
  * @param {Buffer} content
- * @param {string} [encodings] in the order in which the server applied them
+ * @param {string} [encoding]
  */
-async function textOf(content, encodings = '') {
-    if (content.length === 0) return '';
-    let decoded = content;
+async function textOf(content, encoding) {
+    const isCompressed = content.length > 0 && encoding?.toLowerCase() === 'gzip';
     try {
-        for (const name of encodings.toLowerCase().split(',').reverse()) {
-            const decode = DECODERS.get(name.trim());
-            if (decode) decoded = await promisify(decode)(decoded);
-        }
+        return utf8.decode(isCompressed ? await gunzip(content) : content);
     } catch (cause) {
         throw new TypeError('terminated', { cause });
     }
-    return utf8.decode(decoded);
 }

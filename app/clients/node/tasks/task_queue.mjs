@@ -1,6 +1,5 @@
 // Makes sure that a task's queue exists when a producer uses it. ../../README.md has the rules.
 import { sendDefinitions } from '../client/definitions.mjs';
-import { KEEP_MS, LOOKUP } from '../client/queues.mjs';
 import { hasStatus, isQueueMissing } from '../errors.mjs';
 
 /**
@@ -76,15 +75,11 @@ export class TaskQueue {
         }
     }
 
-    /** It is repeated each minute, because a host of 0.9.0 does not report a missing queue. */
+    /** A first use that got no answer is repeated later. */
     #currentCreation() {
         const latest = this.#creations.get(this.#name);
         const isFresh = latest && performance.now() < latest.until;
-        if (isFresh) return latest;
-
-        // A queue that existed before most likely still does, so any failure is ignored.
-        if (latest) return this.#keep(this.#create(LOOKUP).catch(() => {}));
-        return this.#firstCreation();
+        return isFresh ? latest : this.#firstCreation();
     }
 
     #firstCreation() {
@@ -94,7 +89,7 @@ export class TaskQueue {
 
     /**
      * @param {Creation} outdated
-     * @param {boolean} mayShare False for the last try, because a wrapper of fetch may send
+     * @param {boolean} mayShare False for the last try, because a passed fetch may send
      *     another caller's request to another tenant.
      */
     #creationAfter(outdated, mayShare) {
@@ -125,7 +120,7 @@ export class TaskQueue {
      * @returns {Creation}
      */
     #keep(done) {
-        const creation = { until: performance.now() + KEEP_MS, done, sender: this };
+        const creation = { until: Infinity, done, sender: this };
         this.#creations.set(this.#name, creation);
         done.catch(() => {
             if (this.#creations.get(this.#name) === creation) this.#creations.delete(this.#name);

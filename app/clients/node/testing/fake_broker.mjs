@@ -53,6 +53,7 @@ export class FakeBroker {
             running: 0,
             startedAt: now,
             lastSeenAt: now,
+            stuckQueues: [],
         };
         this.#workers.add(worker);
         return () => this.#workers.delete(worker);

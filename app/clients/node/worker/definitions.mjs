@@ -14,7 +14,7 @@ import { toJson } from '../http/json.mjs';
 
 /**
  * @typedef {object} Sent
- * @property {Map<string, QueueDescription>} descriptions By queue. A host of 0.9.0 gives none.
+ * @property {Map<string, QueueDescription>} descriptions By queue.
  * @property {Map<string, string>} problems By queue, for each definition that was not accepted.
  */
 
@@ -57,22 +57,18 @@ export class Definitions {
 
     /** @param {QueueWork[]} tasks */
     sendFirst(tasks) {
-        return this.#send(tasks, async (queues) => {
-            const answer = await this.#postAsWorker(queues);
-            return answer ?? sendDefinitions(this.#broker, 'definitions', queues);
-        });
+        return this.#send(tasks, (queues) => this.#post(queues));
     }
 
     /**
-     * Logs what changes and what fails. It skips a host of 0.9.0, which would apply the
-     * definitions even if those of a later worker are in force.
+     * Logs what changes and what fails.
      * @param {QueueWork[]} tasks
      * @returns {Promise<Sent>}
      */
     async sendAgain(tasks) {
         const sent = await this.#send(tasks, async (queues) => {
-            const answer = await this.#postAsWorker(queues);
-            for (const change of answer?.changes ?? []) this.#broker.warn(changeText(change));
+            const answer = await this.#post(queues);
+            for (const change of answer.changes) this.#broker.warn(changeText(change));
             return answer;
         });
         if (this.#broker.closed) return sent;
@@ -105,20 +101,11 @@ export class Definitions {
         this.#registerAt = Math.min(this.#registerAt, performance.now() + REGISTER_MS);
     }
 
-    /**
-     * @param {object} queues
-     * @returns {Promise<any>} Null from a host of 0.9.0, which lacks the route.
-     */
-    async #postAsWorker(queues) {
+    /** @param {object} queues */
+    #post(queues) {
         const uptimeMs = Math.floor(performance.now() - this.#startedAt);
         const route = `workers/${this.#workerId}/definitions?uptimeMs=${uptimeMs}`;
-        try {
-            return await sendDefinitions(this.#broker, route, queues);
-        } catch (error) {
-            if (!hasStatus(Object(error).cause ?? error, 404)) throw error;
-            this.#registerSoon();
-            return null;
-        }
+        return sendDefinitions(this.#broker, route, queues);
     }
 
     /**
@@ -149,7 +136,7 @@ export class Definitions {
             const answer = await post(queues);
             for (const task of tasks) {
                 this.#accepted.add(task);
-                if (answer?.queues) sent.descriptions.set(task.queue, answer.queues[task.queue]);
+                sent.descriptions.set(task.queue, answer.queues[task.queue]);
             }
         } catch (error) {
             if (performance.now() - start >= SLOW_MS) {
@@ -173,10 +160,8 @@ export class Definitions {
  * @returns {string[]} Each problem once, with its queues.
  */
 export function reasonsOf(problems) {
-    return [...new Set(problems.values())].map((problem) => {
-        const queues = [...problems.keys()].filter((queue) => problems.get(queue) === problem);
-        return `${problem} (for ${queues.join(', ')})`;
-    });
+    const groups = Map.groupBy(problems.keys(), (queue) => problems.get(queue));
+    return Array.from(groups, ([problem, queues]) => `${problem} (for ${queues.join(', ')})`);
 }
 
 /**

@@ -26,10 +26,10 @@ export class Heartbeat {
      */
     seesOutage = false;
     /**
-     * Whether the latest heartbeat reached a host that ends the polls of a stopping worker.
+     * Whether the latest heartbeat has succeeded. Only a heartbeat can end a long poll.
      * @type {boolean | undefined} undefined until the first has ended
      */
-    endsPolls;
+    isAccepted;
     workerId = randomUUID();
     #path = `workers/${this.workerId}`;
     #broker;
@@ -116,13 +116,13 @@ export class Heartbeat {
             });
             this.#failures = 0;
             this.seesOutage = false;
-            this.endsPolls = answer?.endsPolls === true;
+            this.isAccepted = true;
             this.#onAnswer(answer?.define);
         } catch (error) {
             this.#failures++;
             const wasRefused = error instanceof QueenError && error.status < 500;
             this.seesOutage = !wasRefused;
-            this.endsPolls = false;
+            this.isAccepted = false;
         }
         this.#request = undefined;
         changes.notify();

@@ -20,7 +20,7 @@ const DELIVERING_MS = 100;
 const SHORT_POLL_MS = 1;
 /** The wait of a poll that leaves out queues or slots. Ending it early could lose its answer. */
 const PARTIAL_POLL_MS = 250;
-/** The wait of a poll that no heartbeat can end, because a stop must then wait it out. */
+/** The wait of a poll while heartbeats fail, because a stop must then wait it out. */
 const UNENDABLE_POLL_MS = 2000;
 /** How long a probe waits for the first heartbeat, whose answer decides the next poll's wait. */
 const FIRST_HEARTBEAT_MS = 2000;
@@ -129,12 +129,12 @@ export class Polls {
     }
 
     #longestWaitMs() {
-        return this.#parts.heartbeat.endsPolls ? POLL_SECONDS * 1000 : UNENDABLE_POLL_MS;
+        return this.#parts.heartbeat.isAccepted ? POLL_SECONDS * 1000 : UNENDABLE_POLL_MS;
     }
 
     async #awaitFirstHeartbeat() {
         const { heartbeat, isStopping } = this.#parts;
-        const ended = changes.until(() => heartbeat.endsPolls !== undefined || isStopping());
+        const ended = changes.until(() => heartbeat.isAccepted !== undefined || isStopping());
         await atMost(FIRST_HEARTBEAT_MS, ended);
     }
 
@@ -190,8 +190,7 @@ export class Polls {
         let queue;
         this.#openRequests++;
         try {
-            const worker = heartbeat.endsPolls ? `&workerId=${heartbeat.workerId}` : '';
-            const path = `pop/queues?wait=true${worker}&timeout=${waitMs}`;
+            const path = `pop/queues?wait=true&workerId=${heartbeat.workerId}&timeout=${waitMs}`;
             const body = pollBodyOf(reservation, leaseSeconds);
             const answer = await broker.request('POST', path, body);
             const messages = answer?.messages ?? [];

@@ -232,7 +232,7 @@ export class Worker {
             queues: prepared.map((source) => ({
                 queue: source.work.queue,
                 consumerGroup: source.consumerGroup,
-                stuck: stuck.has(source) || undefined, // A host of 0.9.0 warns of this field.
+                stuck: stuck.has(source),
             })),
             leases: [...this.#slots].map(({ message }) => message.leaseId),
             stopping: this.#stopping,
