@@ -41,4 +41,4 @@ export async function pythonProject(...files) {
 }
 
 export const checkNodeTypes = (cwd, file) => run(path.join(checkout, 'tests/node_modules/.bin/tsc'),
-    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--target', 'es2022', '--lib', 'es2022', '--module', 'node16', file], { cwd });
+    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--ignoreConfig', '--target', 'esnext', '--lib', 'esnext', '--module', 'nodenext', file], { cwd });

@@ -11,11 +11,7 @@ import { pythonWith } from './venv.mjs';
 
 const TRACE_ID = '7'.repeat(32);
 const PRODUCER_ID = '3'.repeat(16);
-// Sentry replaces OpenTelemetry's propagator in Node.
-const HEADERS = {
-    traceparent: `00-${TRACE_ID}-${PRODUCER_ID}-01`,
-    'sentry-trace': `${TRACE_ID}-${PRODUCER_ID}-1`,
-};
+const HEADERS = { traceparent: `00-${TRACE_ID}-${PRODUCER_ID}-01` };
 const STATUS_ERROR = 2;
 
 const python = await pythonWith('django');

@@ -108,9 +108,13 @@ describe('the Node package', () => {
     });
 
     it('continues a trace in a job, also through tx', async (t) => {
-        const { trace, SpanKind, SpanStatusCode } = require('@opentelemetry/api'), sdk = require('@opentelemetry/sdk-trace-node');
+        const { context, propagation, trace, SpanKind, SpanStatusCode } = require('@opentelemetry/api'), sdk = require('@opentelemetry/sdk-trace');
+        const { AsyncLocalStorageContextManager } = require('@opentelemetry/context-async-hooks');
+        const { W3CTraceContextPropagator } = require('@opentelemetry/core');
         const exporter = new sdk.InMemorySpanExporter(), task = jobs.define(unique('traced'), { retryLimit: 0 });
-        new sdk.NodeTracerProvider({ spanProcessors: [new sdk.SimpleSpanProcessor(exporter)] }).register();
+        trace.setGlobalTracerProvider(new sdk.TracerProvider({ spanProcessors: [new sdk.SimpleSpanProcessor({ exporter })] }));
+        context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+        propagation.setGlobalPropagator(new W3CTraceContextPropagator());
         await task.add(1, { id: 'untraced' });
         const { traceId, spanId } = await trace.getTracer('shop').startActiveSpan('request', async (span) => {
             await task.addMany(['failed', 'postponed'].map((id) => ({ id, payload: 1 })));
@@ -125,7 +129,7 @@ describe('the Node package', () => {
         assert.equal((await task.wait('tx', WAIT_SECONDS)).result, traceId);
         await until(() => exporter.getFinishedSpans().length === 5, 'each job has a span');
         const spans = exporter.getFinishedSpans(), { ERROR, UNSET } = SpanStatusCode;
-        assert.deepEqual(spans.map((span) => [span.attributes['messaging.message.id'], span.parentSpanId, span.status.code]).sort(), [
+        assert.deepEqual(spans.map((span) => [span.attributes['messaging.message.id'], span.parentSpanContext?.spanId, span.status.code]).sort(), [
             ['debounced', spanId, UNSET], ['failed', spanId, ERROR], ['postponed', spanId, UNSET], ['tx', spanId, UNSET], ['untraced', undefined, UNSET]]);
         assert.equal(spans[0].kind, SpanKind.CONSUMER);
     });
@@ -133,8 +137,7 @@ describe('the Node package', () => {
     it("runs under Jest with NestJS's configuration", () =>
         tool('jest', ['--runInBand', '--cacheDirectory', `${project}/cache`], { QUEEN_URL: c.instance.url }));
 
-    it('can be loaded by both import and require', async (t) => {
-        // A Node that can require an ES module gives both the same copy.
+    it('works beside a second copy of itself', async (t) => {
         const root = `${project}/node_modules/queen-jobs`, required = require(`${root}/dist`);
         assert.deepEqual(Object.keys(require('queen-jobs')).sort(), Object.keys(imported));
         class Bounced extends required.PermanentError {}

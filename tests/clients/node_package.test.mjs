@@ -1,30 +1,23 @@
-// The Node package as it is published: its manifest, its types, and the imports of releases.
+// The Node package as it is published: its manifest, its types, and its CommonJS form.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { after, before, describe, it } from 'node:test';
-import ts from 'typescript';
 import { checkout, run } from '../lib/instance.mjs';
 import { startStub } from '../libraries/stub_broker.mjs';
 import { npmInstall, packages } from './installed.mjs';
 import { projectOf, runTool } from './node_project.mjs';
-import { RELEASED_TYPES } from './packaging/released_types.mjs';
 
 const CLASSES = ['FakeJobs', 'JobPostponed', 'Jobs', 'PermanentError', 'QueenError', 'Task'];
-
-function releasedImports() {
-    const paths = Object.entries(RELEASED_TYPES).map(([file, names]) => [`/dist/${file}`, names]);
-    const lines = [['', RELEASED_TYPES.index], ...paths].map(([path, names], index) => {
-        const aliases = names.split(' ').map((name) => `${name} as ${name}${index}`);
-        return `export type { ${aliases.join(', ')} } from 'queen-jobs${path}';`;
-    });
-    return lines.join('\n');
-}
+const TYPES = `AddOptions Added Around Fake Flow FlowStatus Handlers Job JobsOptions OnError QueueOptions RunningJob TaskAddOptions TaskCounts
+    TaskHandler TaskJob TaskOptions TaskWorker Transaction Worker WorkOptions`.split(/\s+/);
+const PUBLIC_IMPORTS = `export type { ${[...CLASSES, ...TYPES].join(', ')} } from 'queen-jobs';`;
 
 describe('the tarball of the Node package', { timeout: 900000 }, () => {
     let tarball;
     let project;
     let installed;
+    let ts;
     let program;
 
     before(async () => {
@@ -39,15 +32,16 @@ describe('the tarball of the Node package', { timeout: 900000 }, () => {
         fs.writeFileSync(`${project}/package.json`, '{}');
         await npmInstall(project, tarball);
 
-        fs.writeFileSync(`${project}/released.mts`, releasedImports());
-        fs.writeFileSync(`${project}/released.cts`, releasedImports());
-        const files = ['released.mts', 'released.cts', 'running_job.mts'].map(
+        fs.writeFileSync(`${project}/public.mts`, PUBLIC_IMPORTS);
+        fs.writeFileSync(`${project}/public.cts`, PUBLIC_IMPORTS);
+        const files = ['public.mts', 'public.cts', 'running_job.mts'].map(
             (file) => `${project}/${file}`,
         );
+        ts = createRequire(`${project}/`)('typescript'); // Version 7 lacks this API.
         program = ts.createProgram(files, {
             strict: true,
             module: ts.ModuleKind.Node16,
-            lib: ['lib.es2022.d.ts'],
+            lib: ['lib.esnext.d.ts'],
             typeRoots: [`${checkout}/tests/node_modules/@types`],
             types: ['node'],
         });
@@ -71,11 +65,11 @@ describe('the tarball of the Node package', { timeout: 900000 }, () => {
         assert.equal(typeErrors(installed), '');
     });
 
-    it('has the released types at their paths, for import and require', () => {
-        assert.equal(typeErrors(`${project}/released.`), '');
+    it('exports its public types, for import and require', () => {
+        assert.equal(typeErrors(`${project}/public.`), '');
     });
 
-    it('accepts the RunningJob of each release', () => {
+    it('accepts a RunningJob with or without a task's fields', () => {
         assert.equal(typeErrors(`${project}/running_job.`), '');
     });
 

@@ -24,5 +24,5 @@ export const projectWith = (...files) => projectOf('tests/clients/node', ...file
 /* Runs a program of those packages. */
 export const runTool = (project, tool, args) => run(path.join(project, '../node_modules/.bin', tool), args, { cwd: project });
 
-export const checkTypes = (project, file) => runTool(project, 'tsc',
-    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--target', 'es2022', '--module', 'node16', file]);
+export const checkTypes = (project, file) => run(path.join(checkout, 'tests/node_modules/.bin/tsc'),
+    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--ignoreConfig', '--types', 'node', '--module', 'nodenext', file], { cwd: project });

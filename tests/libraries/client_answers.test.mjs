@@ -1,6 +1,7 @@
 // What the Node client makes of unusual answers, and of passing time. No broker runs.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Jobs } from '../../app/clients/node/index.mjs';
 import { refusal, scriptedClient } from './scripted_client.mjs';
 
 const MINUTE_MS = 60_000;
@@ -167,4 +168,23 @@ it('a change of a queue throws if the broker has ignored it', async (t) => {
     answers.configure = () => ({ options: { leaseScope: 'partition', paused: false } });
     await assert.rejects(jobs.createQueue('mail'), /mail did not become a job queue/);
     await assert.rejects(jobs.define('mail').pause(), /mail is protected/);
+});
+
+it('finds no job for a missing id', async () => {
+    const jobs = new Jobs({ fetch: async () => new Response('{"error":"no such job"}', { status: 404 }) });
+    for (const id of [null, undefined]) {
+        assert.deepEqual([await jobs.get('q', id), await jobs.wait('q', id, 0), await jobs.cancel('q', id)], [null, null, false]);
+    }
+    await assert.rejects(jobs.debounce('q', undefined, 1, { delaySeconds: 1 }), /cannot be empty/);
+});
+
+it('does not wait for the broker in a transaction', async () => {
+    const signals = [];
+    const fetch = (url, { signal }) => new Promise((resolve, reject) => {
+        signals.push(signal);
+        signal.onabort = () => reject(signal.reason);
+    });
+    const jobs = new Jobs({ fetch });
+    for (const payload of [1, 2]) await jobs.addInTransaction({ query: async () => {} }, 'q', payload);
+    assert.deepEqual(signals.map(({ aborted }) => aborted), [false]);
 });

@@ -1,7 +1,7 @@
-// Builds dist/ with tsc and Rollup: CommonJS for `require`, and type declarations, because
-// TypeScript ignores JSDoc in node_modules.
+// Builds dist/ with tsc: type declarations, because TypeScript ignores JSDoc in node_modules, and
+// CommonJS for Jest, whose `require` cannot load an ES module as Node's can.
 //
-// npm runs it with --optional before it packs or installs this folder. `import` needs no dist/,
+// npm runs it with --optional before it packs or installs this folder. Node needs no dist/,
 // so an install also works from a read-only folder, or offline.
 import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -9,140 +9,32 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
-/** npx fetches these, unless the project's tests have installed them. */
-const TOOLS = ['typescript@5.9.3', 'rollup@3.30.0', 'rollup-plugin-dts@6.2.3'];
-const INSTALLED_TOOLS = '../../../tests/node_modules';
+/** npx fetches it, unless the project's tests have installed it. */
+const COMPILER = 'typescript@7.1.2';
+const INSTALLED_COMPILER = '../../../tests/node_modules/.bin/tsc';
+
+const SOURCES = fs.globSync(['*.mjs', '*/*.mjs']).sort();
 
 /**
- * Programs and their generated declarations import types from `queen-jobs/dist/NAME`.
- * For each NAME that a release has used, these are the modules that now have its types.
- */
-const TYPE_PATHS = {
-    acks: ['worker/acks'],
-    attempt: ['execution/attempt', 'types'],
-    broker: ['http/broker'],
-    database: ['client/database', 'types'],
-    definitions: ['client/definitions', 'http/broker'],
-    endpoint: ['execution/endpoint'],
-    errors: ['errors'],
-    fake: ['index'],
-    fake_broker: ['testing/fake_broker'],
-    fake_run: ['testing/fake_run'],
-    groups: ['client/groups'],
-    headers: ['client/headers'],
-    heartbeat: ['worker/heartbeat'],
-    index: ['index'],
-    input: ['client/input', 'client/items', 'types'],
-    jobs: ['jobs', 'types'],
-    json: ['http/json'],
-    leases: ['worker/leases'],
-    process_wide: ['execution/process_wide'],
-    queues: ['client/queues', 'http/broker'],
-    receipts: ['client/receipts'],
-    reports: ['worker/reports'],
-    schema: ['tasks/schema'],
-    shared_adds: ['http/shared_adds'],
-    source: ['worker/source'],
-    stray_errors: ['execution/stray_errors'],
-    suspects: ['worker/suspects'],
-    task: ['tasks/task', 'types'],
-    task_handlers: ['tasks/task_handlers'],
-    task_options: ['tasks/task_options'],
-    tracing: ['tasks/tracing'],
-    transport: ['http/transport'],
-    waiting: ['worker/waiting'],
-    work_options: ['worker/work_options'],
-    worker: ['worker/worker'],
-};
-
-/** For each NAME, the single types that have moved to another module, or have a new name. */
-const MOVED_TYPES = {
-    demand: {
-        'Reservation as Ask': 'worker/local_queue',
-        'LocalQueue as Demand': 'worker/local_queue',
-        Source: 'worker/source',
-    },
-    errors: { 'JobPostponed as Postponed': 'errors' },
-    fake_broker: { WAITING: 'testing/fake_store' },
-    input: { pathOf: 'http/paths', queryOf: 'http/paths' },
-    shared_adds: { Add: 'http/lane' },
-    starts: { 'BlockedLoop as Starts': 'worker/blocked_loop' },
-    turns: {
-        Line: 'worker/local_queue',
-        'LocalQueue as Turns': 'worker/local_queue',
-        'Job as Waiter': 'worker/local_queue',
-        Source: 'worker/source',
-    },
-    worker: { Finished: 'worker/ack_batches', Message: 'worker/acks', Slot: 'worker/slot' },
-};
-
-/**
- * @param {string} folder
- * @param {string} ending
- * @returns {string[]}
- */
-function filesBelow(folder, ending) {
-    return fs.readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-        if (['dist', 'node_modules'].includes(entry.name)) return [];
-        const file = `${folder}/${entry.name}`;
-        if (entry.isDirectory()) return filesBelow(file, ending);
-        return file.endsWith(ending) ? [file] : [];
-    });
-}
-
-/**
- * @param {'tsc' | 'rollup'} tool
- * @param {string[]} args Parts of a shell command.
- */
-function run(tool, args) {
-    const packages = TOOLS.map((name) => `--package=${name}`).join(' ');
-    const program = fs.existsSync(`${INSTALLED_TOOLS}/rollup-plugin-dts`)
-        ? `"${INSTALLED_TOOLS}/.bin/${tool}"`
-        : `npx --yes --fetch-retries=0 --fetch-timeout=60000 ${packages} ${tool}`;
-    execSync([program, ...args].join(' '), { stdio: 'inherit' });
-}
-
-/** @param {string} stage */
-function buildCommonJs(stage) {
-    run('rollup', [
-        'index.mjs --silent --format cjs --esModule',
-        `--file "${stage}/dist/index.js"`,
-    ]);
-}
-
-/**
- * tsc writes declarations for ES modules, and Rollup turns them into ones that CommonJS can import.
+ * tsc takes a .mjs file for an ES module, so it compiles copies whose names end in .js.
  * @param {string} stage
  */
-function buildDeclarations(stage) {
-    run('tsc', [
-        'index.mjs --allowJs --noCheck --strict --declaration --emitDeclarationOnly',
-        '--target es2022 --lib es2022,webworker --module node16',
-        `--outDir "${stage}/esm"`,
-    ]);
-    const entries = filesBelow(`${stage}/esm`, '.d.mts').map((file) => {
-        const name = path.relative(`${stage}/esm`, file).slice(0, -'.d.mts'.length);
-        return `--input "${name}=${file}"`;
-    });
-    run('rollup', [
-        ...entries,
-        '--silent --plugin dts --preserveModules',
-        `--dir "${stage}/dist/types"`,
-    ]);
-}
+function compile(stage) {
+    const copies = `${stage}/sources`;
+    for (const file of SOURCES) {
+        const copy = `${copies}/${file.replace(/\.mjs$/, '.js')}`;
+        fs.mkdirSync(path.dirname(copy), { recursive: true });
+        fs.writeFileSync(copy, fs.readFileSync(file, 'utf8').replaceAll(".mjs'", ".js'"));
+    }
+    fs.writeFileSync(`${copies}/package.json`, '{ "type": "commonjs" }');
 
-/** @param {string} stage */
-function writeTypePaths(stage) {
-    for (const [name, modules] of Object.entries(TYPE_PATHS)) {
-        const lines = modules.map((module) => `export * from './types/${module}.js';\n`);
-        fs.writeFileSync(`${stage}/dist/${name}.d.ts`, lines.join(''));
-    }
-    for (const [name, types] of Object.entries(MOVED_TYPES)) {
-        for (const [type, module] of Object.entries(types)) {
-            const line = `export type { ${type} } from './types/${module}.js';\n`;
-            fs.appendFileSync(`${stage}/dist/${name}.d.ts`, line);
-        }
-    }
+    const tsc = fs.existsSync(INSTALLED_COMPILER)
+        ? `"${INSTALLED_COMPILER}"`
+        : `npx --yes --fetch-retries=0 --fetch-timeout=60000 --package=${COMPILER} tsc`;
+    const options = '--ignoreConfig --allowJs --noCheck --declaration --module node20';
+    execSync(`${tsc} "${copies}/index.js" ${options} --target esnext --outDir "${stage}/dist"`, {
+        stdio: 'inherit',
+    });
     // `import` and `require` share their declarations, so that a Task of one fits the other.
     fs.writeFileSync(`${stage}/dist/index.d.mts`, "export * from './index.js';\n");
 }
@@ -150,7 +42,7 @@ function writeTypePaths(stage) {
 /** Returns the text of dist/package.json, which also records what dist/ was built from. */
 function manifestOfSources() {
     const hash = createHash('sha256');
-    for (const file of filesBelow('.', '.mjs')) hash.update(file).update(fs.readFileSync(file));
+    for (const file of SOURCES) hash.update(file).update(fs.readFileSync(file));
     return JSON.stringify({ type: 'commonjs', sources: hash.digest('hex') });
 }
 
@@ -166,17 +58,11 @@ function build() {
     fs.rmSync('dist', { recursive: true, force: true });
     fs.accessSync('.', fs.constants.W_OK);
 
-    const stage = fs.mkdtempSync(`${os.tmpdir()}/queen-jobs-`);
-    try {
-        buildCommonJs(stage);
-        buildDeclarations(stage);
-        writeTypePaths(stage);
-        if (isBuilt(manifest)) return; // Another install was faster.
-        fs.cpSync(`${stage}/dist`, 'dist', { recursive: true });
-        fs.writeFileSync('dist/package.json', manifest);
-    } finally {
-        fs.rmSync(stage, { recursive: true });
-    }
+    using stage = fs.mkdtempDisposableSync(`${os.tmpdir()}/queen-jobs-`);
+    compile(stage.path);
+    if (isBuilt(manifest)) return; // Another install was faster.
+    fs.cpSync(`${stage.path}/dist`, 'dist', { recursive: true });
+    fs.writeFileSync('dist/package.json', manifest);
 }
 
 try {

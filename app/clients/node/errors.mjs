@@ -56,7 +56,7 @@ export class JobPostponed extends Error {
 
 /**
  * Makes `instanceof` recognise the errors of another copy of this package. A process has two
- * copies if it loads the package with both `import` and `require`.
+ * copies if a bundle brings its own.
  * @param {Function} errorClass
  * @param {string} name A minifier may change the class's own name.
  */

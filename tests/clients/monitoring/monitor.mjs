@@ -5,7 +5,10 @@ import { createRequire } from 'node:module';
 const require = createRequire(import.meta.url); // Their CommonJS builds load faster.
 const { HttpInstrumentation } = require('@opentelemetry/instrumentation-http');
 const { UndiciInstrumentation } = require('@opentelemetry/instrumentation-undici');
-const { InMemorySpanExporter, SimpleSpanProcessor } = require('@opentelemetry/sdk-trace-node');
+const { context, propagation, trace } = require('@opentelemetry/api');
+const { AsyncLocalStorageContextManager } = require('@opentelemetry/context-async-hooks');
+const { CompositePropagator, W3CBaggagePropagator, W3CTraceContextPropagator } = require('@opentelemetry/core');
+const { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } = require('@opentelemetry/sdk-trace');
 export const Sentry = require('@sentry/node');
 
 class Exporter extends InMemorySpanExporter {
@@ -23,6 +26,13 @@ function show({ name, attributes, status, links }) {
 export const exporter = new Exporter();
 export const envelopes = [];
 
+const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()];
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }));
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+propagation.setGlobalPropagator(new CompositePropagator({ propagators }));
+for (const Instrumentation of [HttpInstrumentation, UndiciInstrumentation]) new Instrumentation().enable();
+require('node:http'); // The instrumentation patches it when it is required.
+
 Sentry.init({
     dsn: 'http://key@127.0.0.1/1',
     transport: () => ({
@@ -35,7 +45,5 @@ Sentry.init({
     tracesSampleRate: 1,
     // That one turns a rejection without a handler into a warning, so it would fail no job.
     integrations: (defaults) => defaults.filter(({ name }) => name !== 'OnUnhandledRejection'),
-    registerEsmLoaderHooks: false, // They take seconds, and requests are traced without them.
-    openTelemetrySpanProcessors: [new SimpleSpanProcessor(exporter)],
-    openTelemetryInstrumentations: [new HttpInstrumentation(), new UndiciInstrumentation()],
+    enableRuntimeChannelInjection: false, // It takes seconds, and requests are traced without it.
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { context, propagation } from '@opentelemetry/api';
 import { FakeJobs, Jobs } from 'queen-jobs';
-import { getGlobalDispatcher, MockAgent, setGlobalDispatcher } from 'undici';
+import { fetch as undiciFetch, MockAgent } from 'undici';
 import { envelopes, exporter, Sentry } from './monitor.mjs';
 import { resultsOf, startStub } from './stub_broker.mjs';
 
@@ -15,6 +15,18 @@ it("traces an add as a part of its caller's request", async (t) => {
     await Sentry.flush();
     assert.match(JSON.stringify(envelopes), /api\/v1\/push/);
     assert.ok(exporter.getFinishedSpans().some(({ name }) => name === 'POST'));
+});
+
+it('hides a shared push from both tracers', async (t) => {
+    const stub = await startStub(t);
+    await Sentry.flush();
+    exporter.reset();
+    envelopes.length = 0;
+    await Sentry.startSpan({ name: 'checkout' }, () => addEight(new Jobs({ url: stub.url })));
+    await Sentry.flush();
+    assert.deepEqual(stub.sizes(), [1, 1, 6]);
+    assert.equal(exporter.getFinishedSpans().filter(({ name }) => name === 'POST').length, 2);
+    assert.equal(JSON.stringify(envelopes).match(/"(name|description)":"POST/g).length, 2);
 });
 
 it('shares adds, and repeats one after a hang-up', async (t) => {
@@ -52,14 +64,13 @@ it('gives a span the class of whatever a handler throws', async () => {
     }
 });
 
+// Each returns the fetch to pass.
 const MOCKS = {
-    MockAgent(t, url, answer) {
-        const original = getGlobalDispatcher();
-        t.after(() => setGlobalDispatcher(original));
-        const agent = new MockAgent();
-        const push = agent.get(url).intercept({ method: 'POST', path: '/api/v1/push' });
+    MockAgent(_t, url, answer) {
+        const dispatcher = new MockAgent();
+        const push = dispatcher.get(url).intercept({ method: 'POST', path: '/api/v1/push' });
         push.reply(201, ({ body }) => answer(JSON.parse(body))).persist();
-        setGlobalDispatcher(agent);
+        return (address, request) => undiciFetch(address, { ...request, dispatcher });
     },
     async nock(t, url, answer) {
         const { default: nock } = await import('nock'); // The import replaces fetch.
@@ -67,20 +78,20 @@ const MOCKS = {
         nock(url)
             .persist()
             .post('/api/v1/push')
-            .reply(201, (_path, body) => answer(body));
+            .reply(async (request) => [201, answer(await request.json())]);
+        return fetch;
     },
 };
 
 for (const [name, install] of Object.entries(MOCKS)) {
     it(`lets ${name} see each job`, async (t) => {
         const { url } = await startStub(t);
-        const jobs = new Jobs({ url });
         const sizes = [];
-        await jobs.add('mail', 'before the mock');
-        await install(t, url, ({ items }) => {
+        const send = await install(t, url, ({ items }) => {
             sizes.push(items.length);
             return resultsOf(items);
         });
+        const jobs = new Jobs({ url, fetch: send });
         await addEight(jobs);
         await addEight(jobs);
         assert.deepEqual(sizes, Array(16).fill(1));

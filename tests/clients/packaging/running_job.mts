@@ -1,7 +1,7 @@
-// Only compiled: the ways in which released programs use RunningJob.
+// Only compiled: the ways in which programs use RunningJob.
 import { type Handlers, Jobs, type RunningJob, type Transaction } from 'queen-jobs';
 
-// A unit test for 0.8.0 calls a handler with a job that has only these fields.
+// A unit test calls a handler with a job that has only these fields.
 const plainJob: RunningJob = {
     id: 'a',
     queue: 'mail',
@@ -16,7 +16,7 @@ const plainJob: RunningJob = {
 const handlers: Handlers = { mail: (_payload, job) => job.attempt };
 handlers.mail(null, plainJob);
 
-// A program for 0.9.0 sets and reads the other fields, without a check for undefined.
+// A program sets and reads the other fields, without a check for undefined.
 export const fullJob: RunningJob = { ...plainJob, payload: 1, headers: {}, once: async () => true };
 
 export async function charge(job: RunningJob, tx: Transaction) {

@@ -1,4 +1,4 @@
-// State that the copies of this package share, if a process loads it by import and require.
+// State that the copies of this package share, as when a bundle brings its own.
 
 /**
  * @template Value
