@@ -64,10 +64,10 @@ describe("a task's first use", () => {
     it('is repeated only until it has an answer', async (t) => {
         const { jobs, answers, sentTo, clock } = scriptedClient(t);
         const mail = jobs.define('mail');
-        const script = [refusal(503), refusal(503), { warnings: [] }];
+        const script = [refusal(503), refusal(500), { warnings: [] }];
         answers.definitions = () => script.shift();
         const counts = [];
-        for (const ms of [0, 9999, 10_000, 20_000, 60 * MINUTE_MS]) {
+        for (const ms of [0, 9999, 10_000, 10_000 + MINUTE_MS, 60 * MINUTE_MS]) {
             clock.ms = ms;
             await mail.add(1);
             counts.push(sentTo('definitions').length);

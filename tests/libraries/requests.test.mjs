@@ -199,6 +199,31 @@ describe('an answer', () => {
         await assert.rejects(readEncoded('gzip', 'not gzip'), /TypeError: terminated/);
     });
 
+    it('redirects by the rules of fetch, and keeps the token within the origin', async (t) => {
+        const stub = await startStub(t);
+        for (const [status, sent, arrived] of [
+            [302, 'POST', 'GET'],
+            [302, 'PUT', 'PUT'],
+            [303, 'PUT', 'GET'],
+            [308, 'POST', 'POST'],
+        ]) {
+            stub.onRequest = ({ url, response, answer }) => {
+                if (url === '/moved') answer();
+                else response.writeHead(status, { Location: '/moved' }).end();
+            };
+            await new Broker(stub.url, 'secret').request(sent, 'timers', {});
+            const { method, headers } = stub.requests.at(-1);
+            assert.deepEqual([method, headers.authorization], [arrived, 'Bearer secret']);
+        }
+    });
+
+    it('is an error after 20 redirects', async (t) => {
+        const stub = await startStub(t);
+        stub.onRequest = ({ response }) => response.writeHead(307, { Location: '/again' }).end();
+        await assert.rejects(read(stub.url), { status: 307 });
+        assert.equal(stub.requests.length, 21);
+    });
+
     it('loses the token if it is an error, unless the token could be a word', async (t) => {
         const stub = await startStub(t);
         stub.onRequest = ({ response }) => response.writeHead(401).end('12345678 has expired');

@@ -1,12 +1,14 @@
 // The Node package's requests beside real tracers and mocks. library_monitoring.test.mjs runs it.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { context, propagation } from '@opentelemetry/api';
+import { context, propagation, SpanKind } from '@opentelemetry/api';
 import { FakeJobs, Jobs } from 'queen-jobs';
 import { fetch as undiciFetch, MockAgent } from 'undici';
 import { envelopes, exporter, Sentry } from './monitor.mjs';
 import { resultsOf, startStub } from './stub_broker.mjs';
 
+// The stub's own spans are those of a server.
+const isPush = ({ name, kind }) => name === 'POST' && kind === SpanKind.CLIENT;
 const addEight = (jobs) => Promise.all(Array.from({ length: 8 }, (_, n) => jobs.add('mail', n)));
 
 it("traces an add as a part of its caller's request", async (t) => {
@@ -14,7 +16,7 @@ it("traces an add as a part of its caller's request", async (t) => {
     await Sentry.startSpan({ name: 'checkout' }, () => jobs.add('mail', 1));
     await Sentry.flush();
     assert.match(JSON.stringify(envelopes), /api\/v1\/push/);
-    assert.ok(exporter.getFinishedSpans().some(({ name }) => name === 'POST'));
+    assert.ok(exporter.getFinishedSpans().some(isPush));
 });
 
 it('hides a shared push from both tracers', async (t) => {
@@ -25,8 +27,8 @@ it('hides a shared push from both tracers', async (t) => {
     await Sentry.startSpan({ name: 'checkout' }, () => addEight(new Jobs({ url: stub.url })));
     await Sentry.flush();
     assert.deepEqual(stub.sizes(), [1, 1, 6]);
-    assert.equal(exporter.getFinishedSpans().filter(({ name }) => name === 'POST').length, 2);
-    assert.equal(JSON.stringify(envelopes).match(/"(name|description)":"POST/g).length, 2);
+    assert.equal(exporter.getFinishedSpans().filter(isPush).length, 2);
+    assert.equal(JSON.stringify(envelopes).match(/"name":"POST 127/g).length, 2);
 });
 
 it('shares adds, and repeats one after a hang-up', async (t) => {

@@ -211,9 +211,7 @@ export class Broker {
         const warning = answer.headers.get('Queen-Warning');
         if (warning) this.warn(`Queen warns: ${warning}`);
         const text = await answer.text();
-        if (!answer.ok) {
-            throw new QueenError(answer.status, withoutToken(redirectOf(answer) ?? text, token));
-        }
+        if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));
         if (answer.status === 204) return null;
         return fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
     }
@@ -238,16 +236,6 @@ export class Broker {
             this.#requests.delete(controller);
         }
     }
-}
-
-/**
- * Describes the answer if it is a redirect, which the package does not follow.
- * @param {Answer} answer
- */
-function redirectOf({ status, headers }) {
-    const location = status < 400 && headers.get('Location');
-    if (!location) return undefined;
-    return `a redirect to ${location}; set url or QUEEN_URL to the broker's final address`;
 }
 
 /** @param {number} seconds */

@@ -1,5 +1,6 @@
 // Makes sure that a task's queue exists when a producer uses it. ../../README.md has the rules.
 import { sendDefinitions } from '../client/definitions.mjs';
+import { KEEP_MS, LOOKUP } from '../client/queues.mjs';
 import { hasStatus, isQueueMissing } from '../errors.mjs';
 
 /**
@@ -79,7 +80,8 @@ export class TaskQueue {
     #currentCreation() {
         const latest = this.#creations.get(this.#name);
         const isFresh = latest && performance.now() < latest.until;
-        return isFresh ? latest : this.#firstCreation();
+        if (isFresh) return latest;
+        return latest ? this.#keep(this.#createAgain()) : this.#firstCreation();
     }
 
     #firstCreation() {
@@ -104,9 +106,19 @@ export class TaskQueue {
             await this.#create(FIRST_USE);
         } catch (error) {
             if (!isBrokerAway(error)) throw error;
-            const creation = this.#creations.get(this.#name);
-            if (creation) creation.until = performance.now() + UNANSWERED_MS;
+            this.#repeatAfter(UNANSWERED_MS);
         }
+    }
+
+    /** Any failure is ignored. If the queue is missing, the call finds that out. */
+    #createAgain() {
+        return this.#create(LOOKUP).catch(() => this.#repeatAfter(KEEP_MS));
+    }
+
+    /** @param {number} ms */
+    #repeatAfter(ms) {
+        const creation = this.#creations.get(this.#name);
+        if (creation) creation.until = performance.now() + ms;
     }
 
     /** @param {{ seconds: number }} [limits] */
