@@ -69,7 +69,7 @@ describe('the tarball of the Node package', { timeout: 900000 }, () => {
         assert.equal(typeErrors(`${project}/public.`), '');
     });
 
-    it('accepts a RunningJob with or without a task's fields', () => {
+    it('accepts a RunningJob with or without the fields of a task', () => {
         assert.equal(typeErrors(`${project}/running_job.`), '');
     });
 
