@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { after, describe, it } from 'node:test';
 import { checkout, run, startInstance } from '../lib/instance.mjs';
-import { asUser, isRoot, scratchDirectory } from './lib/setup.mjs';
+import { assertRoundTrip, asUser, isRoot, scratchDirectory } from './lib/setup.mjs';
 
 describe('settings', () => {
     const dir = scratchDirectory();
@@ -41,6 +41,15 @@ describe('settings', () => {
             'warning: QUEEN_WORKRES is not a setting; the nearest name is QUEEN_WORKERS',
             'warning: RETENTION_INTERVALL is not a setting; the nearest name is RETENTION_INTERVAL',
         ]);
+    });
+
+    it('a host starts with settings that were removed, and names them', { timeout: 120000 }, async (t) => {
+        fs.writeFileSync(`${dir}/removed.env`, 'QUEEN_ACK_FUSION_SHARDS=4\n');
+        const env = { QUEEN_CONFIG: `${dir}/removed.env`, QUEEN_ACK_FUSION_HOLD_MS: '3' };
+        const instance = await startInstance({ workers: 1, migrated: true, env });
+        t.after(() => instance.stop());
+        await assertRoundTrip(instance.url, 'removed');
+        for (const name of ['SHARDS', 'HOLD_MS']) assert.match(instance.log('worker'), new RegExp(`QUEEN_ACK_FUSION_${name} is not a setting`));
     });
 
     it('the variables of the example programs are not taken for misspelled settings', () => {
