@@ -53,11 +53,11 @@ declare namespace Api {
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
         lastConsumedAt: string | null; lease: { messages: number; acquiredAt: string; expiresAt: string } | null;
-        logStartOffset?: number; state?: string | null; failing?: boolean; deliveredSingly?: boolean; attempts?: number; lastError?: Cursor['lastError'];
+        logStartOffset: number; state: string | null; failing: boolean; deliveredSingly: boolean; attempts: number; lastError: Cursor['lastError'];
     }
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
-        heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes?: Cause[];
+        heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes: Cause[];
         maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null; options?: Record<string, unknown> }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }

@@ -1,5 +1,6 @@
 // The dashboard's modules that need no browser.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { dormantOptions, withEnforce } from '../../nginx/dashboard/core/enforce.js';
 import { hostAdvice, queueAdvice } from '../../nginx/dashboard/core/findings.js';
@@ -17,9 +18,16 @@ describe('advice', () => {
             ['schema outdated', 'connections exhausted', 'disk full', 'keeper stalled', 'worker stalled', 'flusher stopped']);
     });
 
-    it('leads to the page with the remedy, also from a state that it does not know', () => {
+    it('has a text for every state that the API describes', () => {
+        const api = fs.readFileSync(new URL('../../docs/openapi.yaml', import.meta.url), 'utf8');
+        for (const state of /enum: \[(pop_maintenance, .*)]/.exec(api)[1].split(', ')) {
+            assert.ok(queueAdvice({ state, queue: 'q', consumerGroup: 'g', count: 1, oldestSeconds: 9 }).text, state);
+        }
+    });
+
+    it('leads to the page with the remedy', () => {
         const pages = { crash_loop: 'queue', timers_overdue: 'timers', schedules_overdue: 'schedules', dead_letters: 'dead-letters', pop_maintenance: 'system',
-            defaults_differ: 'system', new: 'queue' };
+            defaults_differ: 'system' };
         for (const [state, expected] of Object.entries(pages)) {
             const { page, query, subject } = queueAdvice({ state, queue: 'q', consumerGroup: '__QUEUE_MODE__', count: 1, oldestSeconds: 9 });
             assert.deepEqual([page, query, subject], [expected, { queue: 'q', consumerGroup: '__QUEUE_MODE__' }, 'q']);

@@ -14,7 +14,7 @@ long long answer_int(struct json_value object, const char *path);
 /* Whether the member is there and not null. */
 bool answer_has(struct json_value object, const char *path);
 
-/* False for a member that is missing, as those of a newer release are. */
+/* False for a member that is missing. */
 bool answer_is_true(struct json_value object, const char *path);
 
 /* The elements of an array member, for json_next(). */

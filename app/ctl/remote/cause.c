@@ -1,4 +1,4 @@
-/* Asks the broker whether a text is a cause, and whether it knows causes at all. */
+/* Asks the broker whether a text is a cause. */
 #include "ctl/remote/cause.h"
 
 #include "ctl/remote/terminal.h"
@@ -30,7 +30,7 @@ bool cause_from_reason(struct client *client, struct options *options)
         return true;
     if (!cause_look_up(client, options, by_cause, text, &row))
         return false;
-    if (!answer_has(row, "cause"))
+    if (!json_present(row))
         return true;
     if (strstr(text, "<*>") == NULL) {
         terminal_note(
@@ -40,16 +40,4 @@ bool cause_from_reason(struct client *client, struct options *options)
     options->value[OPT_CAUSE] = text;
     options->value[OPT_REASON] = NULL;
     return true;
-}
-
-bool cause_was_applied(struct client *client, const struct options *options)
-{
-    struct json_value kept = client->answer, row;
-    if (options->value[OPT_CAUSE] == NULL)
-        return true;
-    if (!cause_look_up(client, options, by_cause, options->value[OPT_CAUSE], &row))
-        return false;
-    client->answer = kept;
-    return !json_present(row) || answer_has(row, "cause") ||
-           terminal_error("the broker is too old for --cause; use --reason");
 }

@@ -9,8 +9,4 @@
  * reason never deletes more. */
 [[nodiscard]] bool cause_from_reason(struct client *client, struct options *options);
 
-/* Fails if the broker has ignored --cause, and so selected everything. Only a dead letter shows
- * that, so call it after the count. It keeps client->answer. */
-[[nodiscard]] bool cause_was_applied(struct client *client, const struct options *options);
-
 #endif

@@ -63,8 +63,7 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
         bool is_note = text.n > note.n && memcmp(text.p, note.p, note.n) == 0;
-        if (!warning_contains(text, client->expected_warning) &&
-            !warning_contains(text, client->old_host_warning))
+        if (!warning_contains(text, client->expected_warning))
             client_say_once(client, "%s%.*s", is_note ? "" : "warning: ", (int)text.n, text.p);
         client->warned_protected |= memmem(text.p, text.n, protection.p, protection.n) != NULL;
     }
@@ -175,7 +174,6 @@ void client_path_peek(struct client *client, struct json_object *body)
     json_tree_add_bool(body, "peek", true);
     client_path(client, "fetch");
     client_allow_repeat(client, true);
-    client->expected_warning = "peek"; /* 0.6.0 does not know the field */
 }
 
 void client_set_timeout(struct client *client, int64_t ms)

@@ -17,7 +17,6 @@ struct client {
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
     const char *expected_warning; /* a warning that contains this is not shown */
-    const char *old_host_warning; /* nor is one that contains this */
     struct channel channel;
 
     /* Private. */

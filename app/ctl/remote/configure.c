@@ -172,7 +172,7 @@ static void settings_suggest(struct client *client, struct json_value table)
     }
 }
 
-/* Writes the arguments as a JSON object. Without a table, any name is sent. */
+/* Writes the arguments as a JSON object. */
 static bool settings_write(struct arena *arena, const struct options *options,
                            struct json_value table, struct buf *out)
 {
@@ -186,7 +186,7 @@ static bool settings_write(struct arena *arena, const struct options *options,
                                   setting);
         if (!utf8_valid(slice_of(setting)))
             return terminal_error("%s is not valid UTF-8", name);
-        if (json_present(table) && !json_present(entry))
+        if (!json_present(entry))
             return table_refuse(arena, table, name);
         /* An unset shell variable must neither end an intake nor widen it. */
         if (queue_options_is_rewritten(name) && setting[length + 1] == '\0')
@@ -208,10 +208,8 @@ static bool settings_write(struct arena *arena, const struct options *options,
 static void configure_print(struct arena *arena, struct json_value queue, struct json_value table,
                             struct json_value names)
 {
-    bool by_table = !json_present(names) && json_present(table);
-    struct json_iter it =
-        by_table ? answer_each(table, "options")
-                 : json_iterate(json_present(names) ? names : answer_get(queue, "options"));
+    bool by_table = !json_present(names);
+    struct json_iter it = by_table ? answer_each(table, "options") : json_iterate(names);
     struct buf rows = {0};
     struct json_value key, value;
     while (by_table ? json_next(&it, &key) : json_next_member(&it, &key, &value)) {
@@ -259,10 +257,10 @@ static bool configure_set(struct client *client, const struct options *options,
 
 bool command_configure(struct client *client, const struct options *options)
 {
-    /* An older broker has no table. Any other failure shows again at the next request. */
     client_path(client, "resources/queue-options");
-    struct json_value table =
-        client_send(client, "GET", (struct slice){0}) ? client->answer : (struct json_value){0};
+    if (!client_call(client, "GET", NULL))
+        return false;
+    struct json_value table = client->answer;
     client_path(client, "resources/queues/:?limit=1", options->queue);
     bool exists = client_send(client, "GET", (struct slice){0});
     if (options->argument_count > 0 && (exists || client->exit_code == CTL_NOT_FOUND))

@@ -1,5 +1,4 @@
 /* The commands that change dead letters: dlq replay and purge. */
-#include "ctl/remote/cause.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/default_group.h"
 #include "ctl/remote/terminal.h"
@@ -63,8 +62,7 @@ static bool replay_steps(struct client *client, const struct options *options, l
 
 bool command_dlq_replay(struct client *client, const struct options *options)
 {
-    if (!replay_call(client, options, options->value[OPT_TO], 0) ||
-        !cause_was_applied(client, options))
+    if (!replay_call(client, options, options->value[OPT_TO], 0))
         return false;
     struct json_value plan = client->answer;
     long long matching = answer_int(plan, "remaining"), unreadable = answer_int(plan, "unreadable");
@@ -112,13 +110,11 @@ static bool purge_counted(struct client *client, const struct options *options)
 
 bool command_dlq_purge(struct client *client, const struct options *options)
 {
-    /* A broker without this route would ignore the filters of a purge. */
-    client_path(client, "dlq/reasons?limit=1&queue=:", options->queue);
-    if (!client_call(client, "GET", NULL) || !client_require_queue(client, options->queue))
+    if (!client_require_queue(client, options->queue))
         return false;
     client_path(client, "dlq?count=true&limit=1&queue=:", options->queue);
     client_filters(client, options);
-    if (!client_call(client, "GET", NULL) || !cause_was_applied(client, options))
+    if (!client_call(client, "GET", NULL))
         return false;
     long long matching = answer_int(client->answer, "total");
     terminal_note("Dead letters to delete permanently: %lld.", matching);

@@ -80,10 +80,11 @@ bool command_seek(struct client *client, const struct options *options)
     return true;
 }
 
-/* Says what a removal does to a consumer that pops afterwards. `group` is an entry of why. */
+/* Says what a removal does to a consumer that pops afterwards. `group` is an entry of why, or
+ * JSON_ABSENT. */
 static void unsubscribe_announce(struct arena *arena, const char *name, struct json_value group)
 {
-    if (answer_has(group, "redeliveredIfRemoved"))
+    if (json_present(group))
         terminal_note("Messages to skip: %lld. To deliver again: %s%lld. This applies if a "
                       "consumer of the group pops afterwards.",
                       answer_int(group, "skippedIfRemoved"),
@@ -95,7 +96,7 @@ static void unsubscribe_announce(struct arena *arena, const char *name, struct j
     if (answer_int(group, "leases") > 0)
         terminal_note("queenctl: warning: %s is not idle; leases that its consumers hold now: %lld",
                       name, answer_int(group, "leases"));
-    else if (answer_has(group, "idle") && !answer_is_true(group, "idle"))
+    else if (json_present(group) && !answer_is_true(group, "idle"))
         terminal_note("queenctl: warning: %s is not idle and may still be in use; last active: %s",
                       name, answer_text(arena, group, "lastActiveAt"));
 }

@@ -5,8 +5,7 @@
 #include "ctl/remote/client.h"
 
 /* Finds --group in the queue's listing, because a seek or a pause would accept a misspelled name.
- * `group` is JSON_ABSENT for an unknown one, and on a broker too old to know dryRun, whose listing
- * has no `groups`. An unknown queue is an error. */
+ * `group` is JSON_ABSENT for an unknown one. An unknown queue is an error. */
 [[nodiscard]] bool group_look_up(struct client *client, const struct options *options,
                                  struct json_value *group);
 

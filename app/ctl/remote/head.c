@@ -15,17 +15,14 @@ static bool add_call(struct client *client, const struct options *options, struc
                 answer_text(&client->arena, cursor, "head.transactionId"));
     client_parameter(client, "offset",
                      answer_format(&client->arena, "%lld", answer_int(cursor, "head.offset")));
-    client->old_host_warning = "parameter \"offset\" is not used"; /* up to 1.1.0 */
     return client_call(client, "POST", body);
 }
 
-/* Says what dead-lettering the head will do. False if the broker cannot do it. */
-static bool add_announce(struct arena *arena, const struct options *options,
+/* Says what dead-lettering the head will do. */
+static void add_announce(struct arena *arena, const struct options *options,
                          struct json_value cursor)
 {
     bool leased = answer_has(cursor, "leasedUntil"), ends_lease = options->value[OPT_END_LEASE];
-    if (leased && ends_lease && !answer_has(cursor, "batchSize"))
-        return terminal_error("the message is leased, and this broker is too old to end a lease");
     terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.",
                   default_group_as("the default group", options->value[OPT_GROUP]),
                   answer_int(cursor, "head.offset"),
@@ -43,7 +40,6 @@ static bool add_announce(struct arena *arena, const struct options *options,
     if (leased && !ends_lease)
         terminal_note("It is leased until %s. Before then, an admin must add --end-lease.",
                       answer_text(arena, cursor, "leasedUntil"));
-    return true;
 }
 
 bool command_dlq_add(struct client *client, const struct options *options)
@@ -56,8 +52,7 @@ bool command_dlq_add(struct client *client, const struct options *options)
     struct json_value cursor = answer_first(client->answer, "partitions");
     if (!answer_has(cursor, "head.transactionId"))
         return client_not_found(client, "the group's next message in partition", partition);
-    if (!add_announce(&client->arena, options, cursor))
-        return false;
+    add_announce(&client->arena, options, cursor);
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!dry_run &&
         !(terminal_confirm(options->value[OPT_YES]) && add_call(client, options, cursor)))

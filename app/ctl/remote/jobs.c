@@ -57,10 +57,8 @@ static bool jobs_send(struct client *client, const struct options *options, cons
 bool command_jobs_list(struct client *client, const struct options *options)
 {
     client_path(client, "jobs/:", options->queue);
-    if (!options->value[OPT_JSON]) {
+    if (!options->value[OPT_JSON])
         client_parameter(client, "countLimit", "10000");
-        client->expected_warning = "countLimit"; /* an older host counts everything */
-    }
     if (!jobs_send(client, options, "GET"))
         return jobs_fail(client);
     if (options->value[OPT_JSON])

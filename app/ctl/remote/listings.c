@@ -1,7 +1,6 @@
 /* The commands that print one page of a listing: queues, lag, workers, dlq list and dlq reasons. */
 #include "base/clock.h"
 #include "base/exit_code.h"
-#include "ctl/remote/cause.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/terminal.h"
@@ -96,7 +95,6 @@ static long long listing_print(const struct listing *listing, const struct optio
                                struct json_value page)
 {
     struct json_iter rows = answer_each(page, listing->member);
-    /* The answer decides, because an older broker counts by reason whatever it is asked. */
     if (answer_has(answer_first(page, "reasons"), "cause"))
         return columns_print(cause_columns, rows);
     if (listing->columns == queue_columns && !listing_shows_bytes(options, page)) {
@@ -115,7 +113,7 @@ static bool listing_show(struct client *client, const struct options *options,
     client_filters(client, options);
     client_parameter(client, "limit", "100");
     client_parameter(client, "sort", listing->sort);
-    if (!client_call(client, "GET", NULL) || !cause_was_applied(client, options))
+    if (!client_call(client, "GET", NULL))
         return false;
     struct json_value page = client->answer;
     long long total = answer_int(page, "total");

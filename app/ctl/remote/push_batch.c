@@ -99,7 +99,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
         return batch_fail(batch, items, client->error.text);
     struct json_iter results = json_iterate(client->answer);
     struct json_value result;
-    size_t stored = 0, without_flow = 0;
+    size_t stored = 0;
     for (size_t i = 0; i < count && json_next(&results, &result); i++) {
         struct slice status = slice_of(answer_text(arena, result, "status"));
         bool duplicate = slice_is(status, "duplicate");
@@ -115,7 +115,6 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
             continue;
         }
         stored++;
-        without_flow += items[i].has_flow && !answer_has(result, "flow");
         if (batch->wait != NULL)
             push_wait_add(
                 batch->wait,
@@ -123,11 +122,7 @@ static bool batch_settle(struct push_batch *batch, const struct batch_item *item
                 result);
     }
     terminal_progress("Pushed %lld", batch->pushed);
-    if (without_flow > 0)
-        terminal_error("the broker does not support flows, so it accepted %zu of the items as "
-                       "ordinary jobs, which do not wait for their key; upgrade every host",
-                       without_flow);
-    return (stored == count && without_flow == 0) || terminal_error("stopped after line %s", last);
+    return stored == count || terminal_error("stopped after line %s", last);
 }
 
 /* Waits after a 429 for as long as the broker asks. False: give up. */
@@ -220,8 +215,7 @@ bool push_batch_end_whole(struct push_batch *batch)
     return sent;
 }
 
-bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy,
-                    bool has_flow)
+bool push_batch_add(struct push_batch *batch, struct slice item, struct place place, bool copy)
 {
     if (batch->whole && batch->text.n + item.n > VALUE_MAX_BYTES)
         return push_batch_stop_at(batch, place, "the request is longer than 192 MiB");
@@ -230,7 +224,7 @@ bool push_batch_add(struct push_batch *batch, struct slice item, struct place pl
         batch->items = mem_realloc(batch->items, batch->room * sizeof *batch->items);
     }
     batch->items[batch->count++] =
-        (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy, has_flow};
+        (struct batch_item){batch->text.n, batch->text.n + item.n, place, copy};
     buf_put_slice(&batch->text, item);
     buf_putc(&batch->text, ',');
     return batch->count < BATCH_ITEMS || push_batch_flush(batch);

@@ -27,7 +27,7 @@ struct push_batch {
     struct batch_item {
         size_t start, end;
         struct place place;
-        bool copy, has_flow;
+        bool copy;
     } * items;
     size_t count, room;
     size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
@@ -38,7 +38,7 @@ struct push_batch {
 
 /* Adds an item's JSON, and sends the batch if it is full. `copy`: see duplicate_copies. */
 [[nodiscard]] bool push_batch_add(struct push_batch *batch, struct slice item, struct place place,
-                                  bool copy, bool has_flow);
+                                  bool copy);
 
 /* Sends the items, unless they belong to a whole request that has not ended. */
 [[nodiscard]] bool push_batch_flush(struct push_batch *batch);

@@ -165,14 +165,13 @@ static void item_write_delay(const struct options *options, const struct shape *
     }
 }
 
-/* An item's own flow wins. Returns whether the item has a flow. */
-static bool item_write_flow(const struct options *options, const struct shape *shape,
+/* An item's own flow wins. */
+static void item_write_flow(const struct options *options, const struct shape *shape,
                             struct buf *out)
 {
-    if (shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow"))
-        return !item_has_foreign_flow(shape);
-    if (options->value[OPT_FLOW] == NULL)
-        return false;
+    if (options->value[OPT_FLOW] == NULL ||
+        (shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow")))
+        return;
     BUF_PUT_LITERAL(out, ",\"flow\":{\"key\":");
     json_write_string(out, slice_of(options->value[OPT_FLOW]));
     if (options->value[OPT_FLOW_CONCURRENCY] != NULL)
@@ -187,7 +186,6 @@ static bool item_write_flow(const struct options *options, const struct shape *s
     if (options->value[OPT_FLOW_STRICT] != NULL)
         BUF_PUT_LITERAL(out, ",\"strict\":true");
     buf_putc(out, '}');
-    return true;
 }
 
 bool push_item_add(struct push_batch *batch, const struct options *options,
@@ -229,10 +227,10 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
         BUF_PUT_LITERAL(&item, ",\"uniqueKey\":");
         json_write_string(&item, slice_of(options->value[OPT_UNIQUE_KEY]));
     }
-    bool has_flow = item_write_flow(options, shape, &item);
+    item_write_flow(options, shape, &item);
     buf_putc(&item, '}');
     bool added =
-        push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape), has_flow);
+        push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
     buf_free(&item);
     return added;
 }

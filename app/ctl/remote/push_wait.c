@@ -32,14 +32,11 @@ bool push_wait_check(struct push_wait *wait, struct client *client, const struct
         return client_wrong_usage(client, "--timeout must be at least 1 second");
     client_path(client, "jobs/:?limit=1&state=running", options->queue);
     client_parameter(client, "consumerGroup", options->value[OPT_GROUP]);
-    if (!client_send(client, "GET", SLICE_LITERAL(""))) {
-        jobs_fail(client);
-    } else if (!answer_has(client->answer, "hasPartitions")) {
-        terminal_error("the broker is older than 0.6.0");
-    } else {
+    if (client_send(client, "GET", SLICE_LITERAL(""))) {
         push_wait_follow(wait, client->answer);
         return true;
     }
+    jobs_fail(client);
     return terminal_error("nothing was pushed, because --wait cannot follow the queue's jobs");
 }
 

@@ -135,7 +135,6 @@ static bool tail_fetch(struct tail *tail, struct partition *partition)
         json_tree_add_text(entry, "previousTs", tail_mark(tail, partition));
     arena_free(&client->arena);
     client_path_peek(client, body);
-    client->old_host_warning = "field \"previousTs\" is not used"; /* up to 1.1.0 */
     if (!client_call(client, "POST", body))
         return false;
     struct json_value page = answer_first(client->answer, "entries"), record;

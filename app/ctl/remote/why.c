@@ -46,9 +46,7 @@ static void why_print_holder(struct arena *arena, const struct options *options,
         terminal_print("%s keeps retention from deleting old messages.", why_subject(arena, group));
     if (answer_is_true(group, "queueMode"))
         terminal_print("  This group is created by any pop without a consumerGroup.");
-    if (!answer_has(group, "idle")) {
-        terminal_print("  This broker is too old to tell whether the group is still in use.");
-    } else if (answer_is_true(group, "idle")) {
+    if (answer_is_true(group, "idle")) {
         terminal_print("  It is idle. If it is removed and a consumer returns, that consumer skips "
                        "%lld messages and receives %s%lld again.",
                        answer_int(group, "skippedIfRemoved"),
@@ -218,7 +216,6 @@ static bool why_print_other_causes(struct client *client, const struct options *
     why_start_request(client, options);
     client_parameter(client, "byCause", "true");
     client_parameter(client, "limit", "1");
-    client->expected_warning = "byCause"; /* of an older broker, which repeats the first entry */
     if (!client_call(client, "GET", NULL))
         return false;
     for (struct json_iter it = answer_each(client->answer, "partitions");

@@ -92,7 +92,7 @@ static struct call *consumer_begin(struct consumer *consumer, enum call_kind kin
         search.entries[i].source->requests++;
         search.entries[i].source->polls += kind == CALL_POLL;
     }
-    call->client.expected_warning = search_expected_warning(&search);
+    call->client.expected_warning = NULL;
     return call;
 }
 
@@ -134,7 +134,6 @@ void consumer_read_depth(struct consumer *consumer, struct search search)
     struct call *call = consumer_begin(consumer, CALL_DEPTH, search);
     client_path(&call->client, "resources/queues/:/depth?limit=1&group=:&releasing=true",
                 search.source->name, search.source->group);
-    call->client.expected_warning = "releasing"; /* 0.7.0 has no flows */
     consumer_send(consumer, call, REQUEST_TIMEOUT_MS);
 }
 
@@ -181,14 +180,11 @@ void consumer_ack(struct consumer *consumer, struct tasks *tasks, struct search 
 {
     struct call *call = consumer_begin(consumer, CALL_ACK, search);
     struct buf *body = &call->body;
-    call->client.old_host_warning = "field \"offset\" is not used"; /* up to 1.1.0 */
     BUF_PUT_LITERAL(body, "{\"consumerGroup\":");
     json_write_string(body, slice_of(TAILQ_FIRST(tasks)->source->group));
     BUF_PUT_LITERAL(body, ",\"acknowledgments\":[");
     for (struct task *task; (task = task_take(tasks)) != NULL;) {
         task_write_ack(body, task);
-        if (task_is_unstarted(task)) /* 0.9.0 does not know the field */
-            call->client.expected_warning = "\"unstarted\"";
         if (task->job.result.dropped) /* the job's report says so */
             call->client.expected_warning = "result was dropped";
         buf_putc(body, TAILQ_EMPTY(tasks) ? ']' : ',');

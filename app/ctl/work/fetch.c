@@ -261,8 +261,8 @@ struct search fetch_with_ack(struct dispatch *dispatch, const char *group, size_
     return search;
 }
 
-/* Older hosts and gateways refuse a list in different ways, and a list may be too long. If the
- * cause is a queue, its own pop meets the same refusal. */
+/* A gateway may forbid the route for lists, and a list may be too long. If the cause is a queue,
+ * its own pop meets the same refusal. */
 static void fetch_give_up_lists(struct dispatch *dispatch)
 {
     dispatch->lists_work = false;
@@ -320,7 +320,7 @@ void fetch_receive(struct dispatch *dispatch, const struct call *call, struct ta
     if (call->search.separate)
         dispatch->searching = false;
     if (call->kind == CALL_ACK) {
-        /* A broker of 0.4.0 ignores `next`. If it failed, a pop of its own meets the same error. */
+        /* If `next` failed, a pop of its own meets the same error. */
         answer = answer_get(answer, "next");
         if (answer.type != JSON_ABSENT && !answer_has(answer, "error"))
             fetch_read_pop(dispatch, call, answer, found);

@@ -2,7 +2,7 @@
  * waits in the worker for one.
  *
  * A request names a list of queues, and the first with work answers. One list normally holds all
- * queues. For a host that refuses lists, each queue is a list of its own. A search asks the lists
+ * queues. After a list was refused, each queue is a list of its own. A search asks the lists
  * in their order, without waiting. When it has found nothing, each list gets one long poll. */
 #ifndef CTL_WORK_FETCH_H
 #define CTL_WORK_FETCH_H

@@ -34,7 +34,7 @@ void lease_renew_due(struct consumer *consumer, const struct tasks *held)
     }
 }
 
-/* A lease of ordered messages has no list, and neither has any lease of a broker of 0.5.0. */
+/* A lease of ordered messages has no list. */
 static bool renewal_lists(struct slice jobs, const struct task *task)
 {
     struct slice own = answer_get(task->job.message, "partitionId").raw;

@@ -77,14 +77,6 @@ void search_write_next(const struct search *search, struct buf *body)
     buf_putc(body, '}');
 }
 
-/* 0.6.0 knows no lists, and 0.5.0 no batchRetries. 0.4.0 knows no `next`, and gets no batches. */
-const char *search_expected_warning(const struct search *search)
-{
-    if (search->lists)
-        return "\"queues\"";
-    return search->entry_count > 0 && search->entries->batches ? "batchRetries" : "\"next\"";
-}
-
 const struct entry *search_find_entry(const struct search *search, struct json_value answer)
 {
     if (search->entry_count == 1)

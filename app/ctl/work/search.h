@@ -33,9 +33,6 @@ void search_write_pop(const struct search *search, int wait_ms, struct client *c
 /* Writes the value of an ack's `next`. */
 void search_write_next(const struct search *search, struct buf *body);
 
-/* The field that an older host may call unknown, although the runner can do without it. */
-const char *search_expected_warning(const struct search *search);
-
 /* The entry from which a pop's answer comes, or NULL. */
 const struct entry *search_find_entry(const struct search *search, struct json_value answer);
 

@@ -1,6 +1,6 @@
 /* Keeps a job's failures that used no retry in its error, which the next pop returns. So they
  * outlast the runner: "HTTP 504 (failing since 2026-12-01T03:40:00Z, timeout 2): too slow".
- * Runners of 0.6.0 share this format. pace.c decides what the values cost. */
+ * Waiting jobs store this format, so it must stay readable. pace.c decides what the values cost. */
 #ifndef CTL_WORK_STREAK_H
 #define CTL_WORK_STREAK_H
 

@@ -51,7 +51,8 @@ struct task *task_take(struct tasks *tasks)
     return task;
 }
 
-bool task_is_unstarted(const struct task *task)
+/* Whether an ended task certainly never reached the handler, and so counts as no attempt. */
+static bool task_is_unstarted(const struct task *task)
 {
     if (task->job.outcome == JOB_STOPPED)
         return task->number == 0;

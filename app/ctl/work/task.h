@@ -44,9 +44,6 @@ void task_read_pop(struct tasks *tasks, struct source *source, struct json_value
 /* Removes the first task of a `step` list. NULL if it is empty. */
 struct task *task_take(struct tasks *tasks);
 
-/* Whether an ended task certainly never reached the handler, and so counts as no attempt. */
-bool task_is_unstarted(const struct task *task);
-
 /* Writes its item of an ack. */
 void task_write_ack(struct buf *body, const struct task *task);
 

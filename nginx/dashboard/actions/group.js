@@ -42,14 +42,14 @@ function seekTarget({ position, time, offset }) {
     return { timestamp: new Date(time) };
 }
 
-/** Where the group stands, and where it can go. A host of 1.1.0 sends no logStartOffset.
+/** Where the group stands, and where it can go.
  * @param {Api.GroupPartition} row @param {boolean} named jobs share the name Default with another partition */
 function offsetFacts({ partition, jobs, cursor, logStartOffset, highWatermark }, named) {
     const stored = logStartOffset === highWatermark ? 'None' : `${logStartOffset} to ${highWatermark - 1}`;
     return facts({
         'Partition': named && `${partition}${jobs ? ' (jobs)' : ''}`,
         'Cursor': offsetText(cursor),
-        'Stored offsets': logStartOffset !== undefined && stored,
+        'Stored offsets': stored,
         'End': offsetText(highWatermark),
     }, 'inline');
 }

@@ -86,6 +86,6 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
             + 'Set retryDelay above 0, and list it in enforce or in QUEEN_DEFAULT_ENFORCE.', 'Add a pause'],
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
-    const [tone, text, remedy, page = 'queue', more] = advice[state] ?? ['warn', '', 'See why']; // a newer host may know more states
+    const [tone, text, remedy, page = 'queue', more] = advice[state];
     return { tone, title: state.replaceAll('_', ' '), subject, text, remedy, page, query: { queue, consumerGroup, ...more } };
 }

@@ -84,7 +84,7 @@ function extent({ pending, groups }) {
 /** @param {Context} context @param {Api.Cursor[]} cursors those of one cause @param {boolean} paged the pager leads to its other entries */
 function causeCard(context, cursors, paged) {
     const [{ cause, state, explanation, remedy }] = cursors;
-    const whole = context.why.causes?.find((entry) => entry.cause === cause); // a host of 1.0.0 lists no causes
+    const whole = context.why.causes.find((entry) => entry.cause === cause);
     return el('section', 'cause',
         el('h2', '', badge(state), whole && extent(whole)),
         el('p', '', explanation),
@@ -108,7 +108,7 @@ export function diagnosis({ queue, cause, ...query }, latest, ordered = true) {
             else fill(nothing, why.groups.length > 0 ? 'No group has pending messages here.' : 'This queue has no group.');
             return {
                 rows: why.partitions.map((cursor) => ({ context, cursor })),
-                total: paged ? why.causes?.find((entry) => entry.cause === cause)?.total ?? 0 : why.partitions.length,
+                total: paged ? why.causes.find((entry) => entry.cause === cause)?.total ?? 0 : why.partitions.length,
                 above: [queueNotices(queue, why, context.configurable), paged && el('p', 'cause-rest', causeLink('Show all causes', null))],
             };
         },

@@ -48,7 +48,7 @@ function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFir
     ];
 }
 
-/** A host of 1.1.0 sends no state. @param {Api.GroupPartition} row */
+/** @param {Api.GroupPartition} row */
 function stateCell({ state, failing, deliveredSingly, lastError }) {
     if (!state) return NONE;
     const states = [...(failing ? ['failing'] : []), state, ...(deliveredSingly ? ['delivered_singly'] : [])];

@@ -25,13 +25,10 @@ describe('queenctl with flows', { concurrency: 3 }, () => {
         assert.match((await ctl(['push', queue, '--items', '--new-ids'], { input: listing, warns: true })).err, /does not join the flow/);
     });
 
-    it('push refuses bad options, and fails without the echo', async (t) => {
+    it('push refuses bad options', async () => {
         for (const [args, error] of [['--concurrency 1', /--concurrency needs --flow/], ['--flow k --after all', /completed or ended/],
             ['--flow k --cooldown 2d', /0 to 86400/], ['--flow k --concurrency 0', /1 to 10000/]])
             assert.match((await ctl(['push', 'q', ...args.split(' ')], { code: 2 })).err, error);
-        const url = await startRelay(t, c.instance.url, (_, response) => answer(201, [{ status: 'queued' }])(response));
-        for (const [input, option] of [['1', '--flow=k'], ['{"payload":1,"flow":{"key":"k"}}', '--items']])
-            assert.match((await ctl(['push', 'q', '--url', url, option], { input, code: 1 })).err, /does not support flows/);
     });
 
     it('clear and delete announce the held jobs that they remove', async () => {
