@@ -1178,7 +1178,7 @@ paths:
                         queueName: {type: string}
                         offset: {$ref: '#/components/schemas/PushedOffset'}
                         duplicate: {type: boolean}
-                        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
+                        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item.'}
                         error: {type: [string, 'null']}
                         dlq: {type: boolean}
                         redelivers: {type: boolean, description: 'Only if true: the message was completed after a nack in its partition, and comes again.'}
@@ -2984,7 +2984,6 @@ paths:
 
         The timers come first, and `counting` is true until they are searched. The search then covers all messages that have reached the log so far.
         So a timer that fires or is cancelled meanwhile is not missed, but it can be found again with the same `id`.
-        A host before 1.0.0 ignores the parameter, and refuses a `next` that is still among the timers.
 
         ## Hits
 
@@ -3569,7 +3568,7 @@ paths:
                 required: [success]
                 properties:
                   success: {type: boolean}
-                  endsPolls: {type: boolean, description: This host reads the workerId of a poll. Absent up to 1.0.0.}
+                  endsPolls: {type: boolean, description: Always true. A heartbeat can end the polls that have its workerId.}
                   define: {type: array, items: {type: string}, description: The queues whose definitions the worker should now send again. Absent if the broker has no record of its definitions.}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/workers/{workerId}/definitions:
@@ -4502,7 +4501,6 @@ paths:
       summary: Read messages from given offsets
       description: |
         Each entry of the answer is one page. While it has `hasMore`, fetch again at its `nextOffset`.
-        A host of 1.1.0 answers without these two fields. It ignores `limit` and `previousTs` with a warning, and refuses `last`.
         A message that is damaged or cannot be decrypted gives 500.
         Offsets start again at 0 if a partition is cleaned up or deleted, and then created again. So store the `partitionId` with your offset, and send both.
         The offsets of `Default` continue across a queue's first change of `leaseScope`. After a further change, reads by offset see the messages of the current setting.
@@ -4534,7 +4532,7 @@ paths:
                       offset: {type: integer, format: int64, minimum: 0}
                       last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages. Beside offset, it is ignored with a warning.'}
                       limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000. An invalid value is ignored with a warning.'}
-                      previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If release 1.1.0 or an older one has deleted that record, it gets HISTORY_UNKNOWN. At offset 0, it is ignored with a warning.'}
+                      previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If that record was deleted without keeping its time, as releases before 1.2.0 did, it gets HISTORY_UNKNOWN. At offset 0, it is ignored with a warning.'}
                       maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
                 minBytes: {type: integer, format: int64, description: The default is 1.}
@@ -6550,7 +6548,6 @@ components:
       anyOf: [{type: string, format: uuid}, {type: 'null'}]
       description: >-
         The partitionId of a fetch or pop. It needs an expectedOffset in the same item. If the partition has another id or does not exist, the request gets 409 partition_replaced.
-        A host of 1.1.0 ignores it with a warning.
     PushedOffset: {type: integer, description: 'The offset of the message, or of the original of a duplicate. It is absent while that message has not reached the log.'}
     PushItem:
       type: object
@@ -6622,7 +6619,7 @@ components:
         transaction_id: {type: string}
         queueName: {type: string}
         status: {type: string, enum: [queued, duplicate, buffered, failed]}
-        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item. If it is missing, the host does not support flows, and the job runs at once.'}
+        flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item.'}
         offset: {$ref: '#/components/schemas/PushedOffset'}
         error: {type: string}
     Message:

@@ -19,8 +19,7 @@ groups:
           runbook_url: docs/troubleshooting.md#queenprocessmissing
 
       - alert: QueenUpgradeUnfinished
-        # Workers of 0.6.0 and before lack the metric.
-        expr: queen_upgrade_unfinished == 1 or (up{job="queen"} == 1 unless queen_upgrade_unfinished)
+        expr: queen_upgrade_unfinished == 1
         for: 10m
         labels: {severity: warning}
         annotations:

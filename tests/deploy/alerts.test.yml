@@ -33,10 +33,6 @@ tests:
     input_series:
       - series: queen_upgrade_unfinished{instance="a", job="queen"}
         values: 0x15 1x25
-      - series: up{instance="old", job="queen"}
-        values: _x15 1x25
-      - series: up{instance="new", job="queen"}
-        values: 1x40
       - series: queen_upgrade_unfinished{instance="new", job="queen"}
         values: 0x40
     alert_rule_test:
@@ -47,10 +43,6 @@ tests:
           - exp_labels: {instance: a, job: queen, severity: warning}
             exp_annotations:
               summary: a has not finished an upgrade for ten minutes.
-              runbook_url: docs/troubleshooting.md#queenupgradeunfinished
-          - exp_labels: {instance: old, job: queen, severity: warning}
-            exp_annotations:
-              summary: old has not finished an upgrade for ten minutes.
               runbook_url: docs/troubleshooting.md#queenupgradeunfinished
 
   - interval: 1m
