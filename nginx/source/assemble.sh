@@ -23,7 +23,7 @@ expand() {
 }
 
 mkdir -p "$target/location"
-for file in *.conf location/*.conf; do
+for file in location/*.conf; do
     {
         echo "# Generated from nginx/source/$file by assemble.sh. The sources explain each directive."
         expand '' <"$file"

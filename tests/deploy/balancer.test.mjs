@@ -67,22 +67,20 @@ for (const [kinds, taker, status, codes] of [
     }
 });
 
-it('passes an nginx without workers, with either form of the includes', async (t) => {
+it('passes an nginx without workers', async (t) => {
     const include = (name) => `include ${dir}/nginx/${name}.conf;`;
     const locations = `location /api { ${include('location/api')} fastcgi_pass queen_workers; } location / { ${include('location/sqs')} fastcgi_pass queen_workers; }`;
     const requests = [...REQUESTS.slice(1), { path: '/sqs', body: '{}', headers: { 'X-Amz-Target': 'AmazonSQS.SendMessage' } }];
-    for (const form of [locations, include('queen-server') + include('queen-sqs')]) {
-        const host = await startOwnNginx((address) => `${include('queen-http')} server { listen ${address}; ${form} }`);
-        t.after(host.stop);
-        for (const request of requests) {
-            const { url, taken } = await start(t, ['serves'], [new URL(host.url).port]);
-            for (let i = 0; i < 4; i++) assert.equal((await send(url, request.path, request)).status, 200);
-            assert.equal(taken.length, 4);
-        }
-        const alone = await start(t, ['down'], [new URL(host.url).port]);
-        for (const request of requests) {
-            const [direct, balanced] = await Promise.all([host, alone].map(({ url }) => send(url, request.path, request)));
-            assert.deepEqual([direct.status, balanced.status, balanced.text], [503, 503, direct.text]);
-        }
+    const host = await startOwnNginx((address) => `${include('queen-http')} server { listen ${address}; ${locations} }`);
+    t.after(host.stop);
+    for (const request of requests) {
+        const { url, taken } = await start(t, ['serves'], [new URL(host.url).port]);
+        for (let i = 0; i < 4; i++) assert.equal((await send(url, request.path, request)).status, 200);
+        assert.equal(taken.length, 4);
+    }
+    const alone = await start(t, ['down'], [new URL(host.url).port]);
+    for (const request of requests) {
+        const [direct, balanced] = await Promise.all([host, alone].map(({ url }) => send(url, request.path, request)));
+        assert.deepEqual([direct.status, balanced.status, balanced.text], [503, 503, direct.text]);
     }
 });

@@ -138,7 +138,7 @@ it('a push that a worker took stays of unknown outcome, even if its line has bec
     assert.match((await curl(`${url}/api/v1/push`, '-d', '{}')).text, /outcome_unknown/);
 });
 
-it('the bundled nginx loads the files for locations, and none for a server block', async (t) => {
+it('the bundled nginx loads the files for locations', async (t) => {
     const { runDir } = await startBundled(t, null, { QUEEN_SQS: 'true' });
     const loaded = await run('/usr/sbin/nginx', ['-T', '-q', '-e', 'stderr', '-p', runDir, '-c', 'nginx.conf']);
     const sources = [...loaded.matchAll(/^# Generated from nginx\/source\/(\S+)/gm)].map(([, name]) => name);

@@ -16,7 +16,7 @@ import { startOwnNginx } from './lib/own_nginx.mjs';
 import { assertRoundTrip, asUser, curl, makeCertificate, scratchDirectory } from './lib/setup.mjs';
 
 const LIMIT = 10;
-const COPIED_RELEASES = RELEASES.slice(RELEASES.indexOf('3588317c')); // users may have copies of their nginx files
+const COPIED_RELEASES = RELEASES.slice(RELEASES.indexOf('ab1ad7e3')); // users may have copies of their nginx files
 const range = (length) => Array.from({ length }, (_, i) => i);
 const dir = scratchDirectory();
 after(() => fs.rmSync(dir, { recursive: true }));
@@ -174,8 +174,9 @@ describe("an operator's nginx with a path prefix", () => {
 
     it('works with copies of the released files, alone or beside a current one', { skip: skipWithout(COPIED_RELEASES[0], 'the test of the released nginx files') }, async (t) => {
         const mixes = COPIED_RELEASES.map(filesOf).flatMap((released) => [[released, released], [released, current], [current, released]]);
-        for (const [httpFile, serverFile] of mixes) {
-            await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), await serverFile('queen-server.conf')), unique());
+        for (const [httpFile, apiFile] of mixes) {
+            const location = `location /mq/ { ${await apiFile('location/api.conf')} fastcgi_pass queen_workers; }`;
+            await assertRoundTrip(await startOwn(t, await httpFile('queen-http.conf'), location), unique());
         }
     });
 });

@@ -14,6 +14,7 @@ const httpFile = () => fs.readFileSync(`${dir}/nginx/queen-http.conf`, 'utf8').r
 
 const HIDDEN = ['Cache-Control', 'Content-Type', 'ETag', 'Retry-After', 'Queen-Declined', 'Queen-Drained', 'x-amzn-query-error'];
 const UNFAVOURABLE = `
+    fastcgi_bind 127.0.0.1;
     fastcgi_buffer_size 128;
     fastcgi_buffering off;
     fastcgi_buffers 2 128;
@@ -49,20 +50,16 @@ const KEEPING = {
 const include = (name) => `include ${dir}/nginx/${name}.conf;`;
 const locations = (lines) => ['api', 'sqs'].map((name) => `
     location /${name} { ${include(`location/${name}`)} ${lines} fastcgi_pass queen_workers; fastcgi_read_timeout 330s; }`).join('');
-const FORMS = {
-    'a server block': { server: include('queen-server') + include('queen-sqs'), http: '' },
-    'locations': { server: locations(include('location/defaults')), http: 'fastcgi_bind 127.0.0.1;' },
-};
 
 const startSite = (http, server) => startOwnNginx((address) => `${httpFile()} ${http}
     server { listen ${address}; ${server} location / { return 200 site; } }`);
 
-for (const [form, { server, http }] of Object.entries(FORMS)) for (const [keeper, keep] of Object.entries(KEEPING)) {
-    describe(`the includes for ${form}, under unfavourable directives and ${keeper}`, () => {
+for (const [keeper, keep] of Object.entries(KEEPING)) {
+    describe(`the includes under unfavourable directives and ${keeper}`, () => {
         const folder = `${dir}/${unique()}`;
         let nginx, queen;
         before(async () => {
-            nginx = await startSite(UNFAVOURABLE + http + keep(folder), server);
+            nginx = await startSite(UNFAVOURABLE + keep(folder), locations(include('location/defaults')));
             queen = new Queen(nginx);
         });
         after(() => {
@@ -106,15 +103,13 @@ for (const [form, { server, http }] of Object.entries(FORMS)) for (const [keeper
     });
 }
 
-it('a location or a server may already set the directives that 1.1.0 left open', async (t) => {
+it('a location may set the directives of defaults.conf itself', async (t) => {
     const own = `fastcgi_bind off; fastcgi_store off; fastcgi_pass_request_body on; fastcgi_force_ranges off; fastcgi_limit_rate 0;
         fastcgi_max_temp_file_size 0; fastcgi_temp_file_write_size 64k; fastcgi_ignore_headers X-Accel-Redirect Expires;
         fastcgi_pass_header ETag; fastcgi_hide_header X-Request-Id;`;
-    for (const server of [locations(own), own + FORMS['a server block'].server]) {
-        const nginx = await startSite('', server), queen = new Queen(nginx);
-        t.after(nginx.stop);
-        t.after(() => queen.close());
-        const answer = await queen.pushItems([{ queue: unique(), payload: 1 }]);
-        assert.deepEqual([answer.status, answer.headers['x-request-id']], [201, undefined]);
-    }
+    const nginx = await startSite('', locations(own)), queen = new Queen(nginx);
+    t.after(nginx.stop);
+    t.after(() => queen.close());
+    const answer = await queen.pushItems([{ queue: unique(), payload: 1 }]);
+    assert.deepEqual([answer.status, answer.headers['x-request-id']], [201, undefined]);
 });

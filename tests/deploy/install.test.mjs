@@ -184,8 +184,15 @@ describe('an installed Queen', () => {
             client_body_temp_path ${site}/body;
             include /etc/nginx/fastcgi_params;
             set $queen_prefix /mq;
-            include ${prefix}/share/queen/nginx/queen-server.conf;
-            include ${prefix}/share/queen/nginx/queen-dashboard.conf;
+            location ^~ /mq/ {
+                set $queen_slashes on;
+                include ${prefix}/share/queen/nginx/location/api.conf;
+                include ${prefix}/share/queen/nginx/location/defaults.conf;
+                fastcgi_pass queen_workers;
+                client_max_body_size 64m;
+            }
+            location = /mq/ { include ${prefix}/share/queen/nginx/location/dashboard.conf; }
+            location ^~ /mq/dashboard/ { include ${prefix}/share/queen/nginx/location/dashboard.conf; }
             location / { return 200 shop; }
             location ~ \\.php$ { return 200 shop; }
             location ~ /\\. { deny all; }
@@ -202,7 +209,7 @@ describe('an installed Queen', () => {
 
             assert.match(await queen('up'), /^Queen is up: FastCGI at .*\ndatabase: host=\S+\/var\/lib\/queen\/postgres .*private cluster/);
             assert.match(await queen('status'), /^nginx +your own/);
-            for (const queue of ['a/b', 'a%2Fb', '..', 'index.php']) await assertRoundTrip(`${url}/mq`, queue, ...trust);
+            for (const queue of ['a/b', 'a%2Fb', '.hidden', 'index.php']) await assertRoundTrip(`${url}/mq`, queue, ...trust);
             const large = await pushLarge();
             assert.deepEqual([large.status, large.version], [201, '2']);
             assert.match((await curl(`${url}/mq/`, ...trust)).text, /<title>Queen/);

@@ -33,7 +33,7 @@ async function startServer(t, directives) {
 it('the include files are assembled from the current sources', async () => {
     await run(`${checkout}/nginx/source/assemble.sh`, [`${dir}/assembled`]);
     const names = fs.readdirSync(`${dir}/assembled`, { recursive: true }).filter((name) => name.endsWith('.conf'));
-    assert.ok(names.includes('queen-server.conf'));
+    assert.ok(names.includes('location/api.conf'));
     for (const name of names) {
         assert.equal(fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8'), fs.readFileSync(`${dir}/assembled/${name}`, 'utf8'), `${name}: run nginx/source/assemble.sh`);
     }
@@ -136,8 +136,8 @@ it("the dashboard works beside an if, and its refusals stay out of the site's lo
     }
 });
 
-it("the includes for a server block leave the site the groups of its server_name", async (t) => {
-    const ask = await startServer(t, `server_name ~^(\\w+)\\.test$; ${include('queen-server')} ${include('queen-dashboard')} location / { return 200 $1; }`);
+it('the includes leave the site the groups of its server_name', async (t) => {
+    const ask = await startServer(t, `server_name ~^(\\w+)\\.test$; location /mq/ { ${API} } location / { return 200 $1; }`);
     assert.equal((await ask('/page', { headers: { Host: 'shop.test' } })).text, 'shop');
 });
 
@@ -146,26 +146,25 @@ it('the includes send the version that the workers expect', () => {
     assert.ok(fs.readFileSync(`${dir}/nginx/location/api.conf`, 'utf8').includes(`HTTP_QUEEN_INCLUDES ${version};`));
 });
 
-it('two instances fit into one server, in either form', async (t) => {
-    for (const form of [`location /mq/ { ${API} }`, include('queen-server') + include('queen-dashboard')]) {
-        const ask = await startServer(t, `${form}
-            auth_request /yes;
-            location = /yes { return 204; }
-            location /second/ { set $queen_prefix /second; ${include('location/api')} fastcgi_pass unix:${dir}/second.sock; }
-            location = /second/ { set $queen_prefix /second; ${include('location/dashboard')} }`);
-        await ask('/mq/health');
-        await ask('/second/status');
-        assert.deepEqual([first.targets.splice(0), second.targets.splice(0)], [['/health'], ['/status']]);
-        assert.match((await ask('/second/')).text, /<title>Queen/);
-    }
+it('two instances fit into one server', async (t) => {
+    const ask = await startServer(t, `
+        location /mq/ { ${API} }
+        auth_request /yes;
+        location = /yes { return 204; }
+        location /second/ { set $queen_prefix /second; ${include('location/api')} fastcgi_pass unix:${dir}/second.sock; }
+        location = /second/ { set $queen_prefix /second; ${include('location/dashboard')} }`);
+    await ask('/mq/health');
+    await ask('/second/status');
+    assert.deepEqual([first.targets.splice(0), second.targets.splice(0)], [['/health'], ['/status']]);
+    assert.match((await ask('/second/')).text, /<title>Queen/);
 });
 
-it('a refusal by limit_req is a 429, in either form', async (t) => {
+it('a refusal by limit_req is a 429', async (t) => {
     const locations = (rules) => `
         location /mq/ { ${rules} ${API} location = /mq/ { ${include('location/dashboard')} } }
         location /sqs { ${rules} ${SQS} }`;
     const limit = 'limit_req zone=slow;';
-    for (const form of [locations(limit), locations(`${limit} limit_req_status 429;`), limit + include('queen-server') + include('queen-sqs')]) {
+    for (const form of [locations(limit), locations(`${limit} limit_req_status 429;`)]) {
         const ask = await startServer(t, form);
         assert.equal((await ask('/mq/health?limited=1')).status, 200);
         const refused = await ask('/mq/api/v1/pop/queue/q?limited=1');

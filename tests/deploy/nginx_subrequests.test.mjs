@@ -26,13 +26,10 @@ const REQUESTS = [
     { path: '/', targets: [] },
 ];
 
-const FORMS = {
-    'a server block': () => ['server', 'sqs', 'dashboard'].map((name) => `include ${dir}/nginx/queen-${name}.conf;`).join('\n'),
-    'locations': (prefix) => `
-        location ${prefix}/ { include ${dir}/nginx/location/api.conf; fastcgi_pass queen_workers; }
-        location ${prefix}/sqs { include ${dir}/nginx/location/sqs.conf; fastcgi_pass queen_workers; }
-        location = ${prefix}/ { include ${dir}/nginx/location/dashboard.conf; }`,
-};
+const locations = (prefix) => `
+    location ${prefix}/ { include ${dir}/nginx/location/api.conf; fastcgi_pass queen_workers; }
+    location ${prefix}/sqs { include ${dir}/nginx/location/sqs.conf; fastcgi_pass queen_workers; }
+    location = ${prefix}/ { include ${dir}/nginx/location/dashboard.conf; }`;
 
 /* Each of these lets the request through, and also visits the location /part. */
 const ADMITTING = [
@@ -67,8 +64,8 @@ const refusing = (prefix, address) => [
         location @named { rewrite ^ /part last; }`, status]),
 ];
 
-for (const [form, includes] of Object.entries(FORMS)) for (const prefix of ['', '/mq']) describe(`the includes in ${form}, below "${prefix}"`, () => {
-    const log = `${dir}/${form.at(0)}${prefix.length}.log`;
+for (const prefix of ['', '/mq']) describe(`the includes below "${prefix}"`, () => {
+    const log = `${dir}/prefix${prefix.length}.log`;
     const errorPages = ['/part', '= /part', '=200 /part', `${prefix}/api/v1/sorry`, `= ${prefix}/status/sorry`, '$uri'];
     let nginx, refusals, secure;
     const server = (listen, name, directives) => `server {
@@ -77,7 +74,7 @@ for (const [form, includes] of Object.entries(FORMS)) for (const prefix of ['', 
         root ${dir}/site;
         set $queen_prefix "${prefix}";
         ${directives}
-        ${includes(prefix)}
+        ${locations(prefix)}
         location = /no { internal; return 401; }
         location = /part { internal; log_subrequest on; access_log ${log} id; return 200 "the site"; }
     }`;

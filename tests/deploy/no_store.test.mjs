@@ -34,12 +34,16 @@ describe('Cache-Control: no-store', () => {
 
     /* Starts an operator's nginx that includes Queen's files after these directives. Resolves to its URL. */
     async function startSite(t, directives, edit = (text) => text) {
-        const rendered = (name) => edit(fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8')
-            .replace('/run/queen', instance.runDir).replace('67108864;', '1024;'));
+        const rendered = (name) => edit(fs.readFileSync(`${checkout}/nginx/${name}`, 'utf8').replace('/run/queen', instance.runDir));
         const nginx = await startOwnNginx((address) => `
             limit_req_zone $arg_limited zone=slow:1m rate=1r/m;
             ${rendered('queen-http.conf')}
-            server { listen ${address}; ${directives} ${rendered('queen-server.conf')} location / { return 200 shop; } }`);
+            server {
+                listen ${address};
+                ${directives}
+                location ~ ^/(api|health|status|metrics) { ${rendered('location/api.conf')} fastcgi_pass queen_workers; client_max_body_size 1024; }
+                location / { return 200 shop; }
+            }`);
         t.after(nginx.stop);
         return nginx.url;
     }
@@ -64,7 +68,7 @@ describe('Cache-Control: no-store', () => {
     });
 
     it('is on the error for a worker that does not answer', async (t) => {
-        const url = await startSite(t, '', (text) => text.replace('read_timeout 330s', 'read_timeout 50ms'));
+        const url = await startSite(t, 'fastcgi_read_timeout 50ms;');
         const { worker } = instance.pids();
         signal(worker, 'SIGSTOP');
         t.after(() => signal(worker, 'SIGCONT'));

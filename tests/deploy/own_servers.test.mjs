@@ -6,13 +6,11 @@ import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run, signal, startInstance } from '../lib/instance.mjs';
 import { databaseUrl, psql, serverDirectory, startPostgres } from '../lib/postgres.mjs';
-import { skipWithout } from '../lib/release.mjs';
 import { until } from '../lib/wait.mjs';
 import { startOwnNginx } from './lib/own_nginx.mjs';
 import { assertRoundTrip, asUser, isRoot, makeCertificate } from './lib/setup.mjs';
 import { send, useIncludes } from './lib/site.mjs';
 
-const UNVERSIONED_INCLUDES = '9f7c862c';
 const dir = useIncludes();
 
 describe('Queen with its own nginx and PostgreSQL', () => {
@@ -60,9 +58,10 @@ describe('Queen with its own nginx and PostgreSQL', () => {
         await queen('alive', keyless);
     });
 
-    it('stale includes are named for as long as their nginx runs', { skip: skipWithout(UNVERSIONED_INCLUDES, 'the test of stale includes') }, async () => {
+    it('stale includes are named for as long as their nginx runs', async () => {
         assert.doesNotMatch(instance.log('worker'), /stale/);
-        const old = await startSite(await run('git', ['-C', checkout, 'show', `${UNVERSIONED_INCLUDES}:nginx/queen-server.conf`]));
+        const unversioned = fs.readFileSync(`${dir}/nginx/location/api.conf`, 'utf8').replace(/^fastcgi_param HTTP_QUEEN_INCLUDES .*/m, '');
+        const old = await startSite(`location / { ${unversioned} fastcgi_pass queen_workers; }`);
         try {
             for (const site of [old, nginx]) await assertRoundTrip(site.url, 'includes');
             await until(() => /nginx includes: stale.*reload nginx/.test(instance.log('worker')), 'the log line');

@@ -1,4 +1,4 @@
-// queen-sqs.conf in an operator's nginx and in the bundled one: the prefix, the classes and nginx's own errors.
+// The SQS endpoint in an operator's nginx and in the bundled one: the prefix, the classes and nginx's own errors.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, describe, it } from 'node:test';
@@ -19,8 +19,8 @@ async function startOwn(t, runDir, directives = '', prefix = '/mq') {
             listen ${address};
             set $queen_prefix ${prefix};
             ${directives}
-            ${read('nginx/queen-server.conf')}
-            ${read('nginx/queen-sqs.conf')}
+            location ^~ /mq/api/ { ${read('nginx/location/api.conf')} fastcgi_pass queen_workers; }
+            location ^~ /mq { ${read('nginx/location/sqs.conf')} fastcgi_pass queen_workers; }
             location / { return 200 shop; }
             location ~ \\.xml$ { return 200 shop; }
             location ~ /\\. { deny all; }
@@ -30,7 +30,7 @@ async function startOwn(t, runDir, directives = '', prefix = '/mq') {
         queen.close();
         return nginx.stop();
     });
-    return new Sqs(queen);
+    return new Sqs(queen, { path: '/mq' });
 }
 
 async function assertError(sqs, action, input, status, code) {
@@ -47,15 +47,16 @@ async function assertEmptyReceive(sqs) {
 }
 
 describe("an operator's nginx", () => {
-    it('serves SQS below a prefix and at the root, and leaves the site alone', async (t) => {
+    it('serves SQS below a prefix, and leaves the site alone', async (t) => {
         for (const prefix of ['/mq', '/mq/']) {
             const sqs = await startOwn(t, c.instance.runDir, '', prefix), { origin } = sqs.queen.url;
-            const { name, QueueUrl } = await sqs.with({ path: '/mq' }).create();
+            const { name, QueueUrl } = await sqs.create();
             assert.equal(QueueUrl, `${origin}/mq/000000000000/${name}`);
             await sqs.ok('SendMessage', { MessageBody: 'hello' }, { path: new URL(QueueUrl).pathname, encoding: 'query' });
             assert.equal((await sqs.ok('ReceiveMessage', { QueueUrl, WaitTimeSeconds: 20 })).Messages[0].Body, 'hello');
             for (const path of ['/mq', '/mq/']) assert.equal((await sqs.call('ReceiveMessage', {}, { path })).code, 'MissingParameter');
-            for (const path of ['/', '/mq/']) assert.equal((await sqs.queen.post(path, 'Action=ListQueues')).text, 'shop');
+            assert.equal((await sqs.queen.post('/', 'Action=ListQueues')).text, 'shop');
+            assert.equal((await sqs.queen.post('/mq/', 'Action=ListQueues')).json.code, 'no_such_route');
             await assertRoundTrip(`${origin}/mq`, `${name}-native`);
         }
     });

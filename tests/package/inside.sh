@@ -55,8 +55,12 @@ runuser -u postgres -- createdb --owner queen --encoding UTF8 --template templat
 printf '%s\n' QUEEN_DATABASE_URL=postgresql:///queen QUEEN_NGINX=false QUEEN_SOCKET_GROUP=www-data >>/etc/queen/queen.env
 chgrp www-data /run/queen
 ln -s /usr/share/queen/nginx/queen-http.conf /etc/nginx/conf.d/
-# shellcheck disable=SC2016
-sed -i 's|^\tserver_name _;|& set $queen_prefix /mq; include /usr/share/queen/nginx/queen-server.conf; include /usr/share/queen/nginx/queen-sqs.conf;|' /etc/nginx/sites-available/default
+cat >/etc/nginx/snippets/queen.conf <<'END'
+set $queen_prefix /mq;
+location ^~ /mq/api/ { include /usr/share/queen/nginx/location/api.conf; fastcgi_pass queen_workers; }
+location ^~ /mq/ { include /usr/share/queen/nginx/location/sqs.conf; fastcgi_pass queen_workers; }
+END
+sed -i 's|^\tserver_name _;|& include snippets/queen.conf;|' /etc/nginx/sites-available/default
 queen up
 nginx
 api=http://127.0.0.1/mq/api/v1

@@ -1,4 +1,4 @@
-// The three includes for a server block, which the bundled nginx does not use, in front of real workers.
+// The API, SQS and the dashboard in one server of a team's nginx, in front of real workers.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -12,15 +12,21 @@ import { useIncludes } from './lib/site.mjs';
 const c = useSqs({ workers: 1 });
 const dir = useIncludes();
 const httpFile = () => fs.readFileSync(`${dir}/nginx/queen-http.conf`, 'utf8').replace(dir, c.instance.runDir);
+const include = (name) => `include ${dir}/nginx/location/${name}.conf;`;
 
-for (const prefix of ['', '/mq']) describe(`the includes for a server block, below "${prefix}"`, () => {
+for (const prefix of ['', '/mq']) describe(`the includes below "${prefix}"`, () => {
     let nginx, queen;
     before(async () => {
         nginx = await startOwnNginx((address) => `${httpFile()}
             server {
                 listen ${address};
                 set $queen_prefix "${prefix}";
-                ${['server', 'sqs', 'dashboard'].map((name) => `include ${dir}/nginx/queen-${name}.conf;`).join(' ')}
+                set $queen_slashes on;
+                client_max_body_size 64m;
+                location ^~ ${prefix}/api/ { ${include('api')} fastcgi_pass queen_workers; }
+                location ^~ ${prefix}/sqs { ${include('sqs')} fastcgi_pass queen_workers; }
+                location = ${prefix}/ { ${include('dashboard')} }
+                location ^~ ${prefix}/dashboard/ { ${include('dashboard')} }
                 location / { return 200 site; }
             }`);
         queen = new Queen(nginx);
@@ -33,7 +39,7 @@ for (const prefix of ['', '/mq']) describe(`the includes for a server block, bel
     it('push, pop and ack', () => assertRoundTrip(nginx.url + prefix, unique()));
 
     it('pass on a name as the client sent it', async () => {
-        for (const [name, encoded] of [['a/b', 'a%2Fb'], ['a b?', 'a%20b%3F'], ['..', '..']]) {
+        for (const [name, encoded] of [['a/b', 'a%2Fb'], ['a b?', 'a%20b%3F'], ['...', '...']]) {
             const queue = unique();
             await c.queen.push(queue, ['m'], name);
             const { json } = await queen.get(`${prefix}/api/v1/pop/queue/${queue}/partition/${encoded}`);
@@ -54,7 +60,8 @@ for (const prefix of ['', '/mq']) describe(`the includes for a server block, bel
             assert.deepEqual([status, headers['content-type']], [200, type]);
             assert.match(headers['content-security-policy'], /default-src 'none'/);
         }
-        for (const path of ['/apiary', '/dashboard/package.json']) assert.equal((await queen.get(prefix + path)).text, 'site');
+        assert.equal((await queen.get(`${prefix}/apiary`)).text, 'site');
+        assert.equal((await queen.get(`${prefix}/dashboard/package.json`)).status, 404);
     });
 
     it('answer errors in JSON', async () => {
