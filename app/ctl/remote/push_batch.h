@@ -28,7 +28,7 @@ struct push_batch {
         size_t start, end;
         struct place place;
         bool copy;
-    } * items;
+    } *items;
     size_t count, room;
     size_t in_doubt; /* the items before this index were in a request whose outcome is unknown */
     uint64_t repeat_until_ms; /* so long the queue takes them for duplicates */

@@ -229,8 +229,7 @@ bool push_item_add(struct push_batch *batch, const struct options *options,
     }
     item_write_flow(options, shape, &item);
     buf_putc(&item, '}');
-    bool added =
-        push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
+    bool added = push_batch_add(batch, buf_slice(&item), place, keeps_id && item_is_copy(shape));
     buf_free(&item);
     return added;
 }
