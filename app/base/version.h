@@ -5,7 +5,7 @@
 #define QUEEN_VERSION "2.0.0"
 #define QUEEN_ENGINE  "queen-fcgi"
 
-/* What the nginx include files of this release send. Those of 1.0.0 and earlier send nothing. */
+/* What the nginx include files of this release send. */
 #define QUEEN_INCLUDES_VERSION 2
 #define QUEEN_STALE_INCLUDES                                                                       \
     "stale. An nginx has loaded those of an earlier release, which can skip access rules or drop " \

@@ -124,20 +124,16 @@ static bool week_read(struct slice text, struct cron *cron, struct err *err)
 static bool field_read(enum cron_field field, struct slice text, struct cron *cron, struct err *err)
 {
     const struct field *f = &fields[field];
-    if ((field == CRON_DAY || field == CRON_WEEKDAY) && slice_is(text, "?")) {
+    if ((field == CRON_DAY || field == CRON_WEEKDAY) && slice_is(text, "?"))
         text = SLICE_LITERAL("*");
-        cron->syntax = CRON_SYNTAX;
-    }
     for (bool more = true; more;) {
         struct slice item = text;
         more = cut_at(&item, ',', &text);
         bool last = item.n > 0 && toupper((unsigned char)item.p[item.n - 1]) == 'L', valid = true;
         if (field == CRON_DAY && last && item.n == 1) {
             cron->last_day = true;
-            cron->syntax = CRON_SYNTAX;
         } else if (field == CRON_WEEKDAY && (last || memchr(item.p, '#', item.n) != NULL)) {
             valid = week_read(item, cron, err);
-            cron->syntax = CRON_SYNTAX;
         } else {
             valid = item_read(f, item, &cron->values[field], err);
         }
@@ -231,8 +227,7 @@ bool cron_parse(struct slice text, struct cron *out, struct err *err)
     text = slice_trim(text);
     if (!zone_prefix_check(text, err))
         return false;
-    bool shorthand = text.n > 0 && *text.p == '@';
-    if (shorthand && !shorthand_expand(&text, err))
+    if (text.n > 0 && *text.p == '@' && !shorthand_expand(&text, err))
         return false;
     size_t count = words_split(text, words);
     if (count != CRON_FIELDS)
@@ -241,8 +236,7 @@ bool cron_parse(struct slice text, struct cron *out, struct err *err)
                        "found %zu; for example, \"30 9 * * MON-FRI\"",
                        count);
     *out = (struct cron){.either_day =
-                             !is_starred(words[CRON_DAY]) && !is_starred(words[CRON_WEEKDAY]),
-                         .syntax = shorthand ? CRON_SYNTAX : CRON_SYNTAX_PLAIN};
+                             !is_starred(words[CRON_DAY]) && !is_starred(words[CRON_WEEKDAY])};
     for (enum cron_field field = 0; field < CRON_FIELDS; field++)
         if (!field_read(field, words[field], out, err))
             return false;

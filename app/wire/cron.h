@@ -13,17 +13,12 @@ enum cron_field { CRON_MINUTE, CRON_HOUR, CRON_DAY, CRON_MONTH, CRON_WEEKDAY, CR
 
 enum { CRON_WEEK_DAYS = 7 };
 
-/* Versions of the grammar. A keeper is given only the schedules that its version can parse, so
- * raise CRON_SYNTAX with each new form. */
-enum { CRON_SYNTAX_PLAIN = 1, CRON_SYNTAX = 2 };
-
 struct cron {
     uint64_t values[CRON_FIELDS]; /* one bit for each value; Sunday is bit 0 */
     uint8_t
         weeks[CRON_WEEK_DAYS]; /* for each weekday, bit n: its nth in a month; bit 0: its last */
     bool last_day;             /* of a month */
     bool either_day;           /* neither day field begins with * or ?, so one match is enough */
-    int syntax;                /* the first version that can parse it */
 };
 
 /* False if the expression is invalid or never fires. The error begins with "cron: " and names the

@@ -34,7 +34,7 @@ begin
              or c_sends_where and p_options ->> 'where' is distinct from p_old.reads_where)
     then
         raise exception 'from and where are not supported here; set them with configure or a '
-            'queue file, on a host of release 1.1.0 or newer'
+            'queue file'
             using errcode = '22023';
     end if;
     if not c_sends_from and (p_options ? 'from' or p_old.reads_from is null) then

@@ -21,10 +21,8 @@ as $$
             'Remove the cause of that error. The keepers try again every second.'),
            ('not_copying', true,
             'No keeper has copied anything for 30 seconds.',
-            'Run queenctl doctor on each host. Copying needs a running keeper of release 1.1.0 or '
-            'newer, and stops while the database''s disk is full. A keeper of 1.1.0 leaves '
-            'dedupBy message to newer ones, and so a condition with or, not, contains, an array '
-            'or an empty list.'),
+            'Run queenctl doctor on each host. Copying needs a running keeper, and stops while '
+            'the database''s disk is full.'),
            ('push_maintenance', false,
             'Push maintenance is on, so nothing is copied.',
             'Turn push maintenance off.'),

@@ -119,16 +119,6 @@ static void errors_name_the_field(void **)
     }
 }
 
-static void each_new_form_raises_the_syntax(void **)
-{
-    static const char *const cases[] = {"@daily",    "0 0 ? * 1",  "0 0 1 * ?",
-                                        "0 0 L * *", "0 0 * * 5L", "0 0 * * 1#1,3"};
-    for (size_t c = 0; c < COUNT(cases); c++)
-        assert_int_equal(open_cron(cases[c], "UTC").cron.syntax, CRON_SYNTAX);
-    assert_int_equal(open_cron("0 0 1 april,JUL *", "UTC").cron.syntax, CRON_SYNTAX_PLAIN);
-    time_zone_release();
-}
-
 /* The reference makes an expression together with its meaning, so it needs no parser. */
 struct reference {
     struct buf text;
@@ -274,7 +264,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(known_times_follow_each_other),
         cmocka_unit_test(errors_name_the_field),
-        cmocka_unit_test(each_new_form_raises_the_syntax),
         cmocka_unit_test(random_expressions_agree_with_the_reference),
         cmocka_unit_test(the_latest_time_is_found_after_centuries),
     };
