@@ -68,7 +68,7 @@ LINKS_OF_MANUAL  := s|](\.\./|](|g
 LINKS_OF_RECIPES := s|](\.\./\.\./|](../|g
 LINKS_OF_PACKAGE := s|\.\./app/|./app/|
 LINKS_OF_READMES := s|\(]([./]*\)docs/|\1|g
-READMES = README.md tests/README.md tests/bench/README.md $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
+READMES = README.md tests/README.md $(patsubst %,tests/%/README.md,bench manual lib/differential) $(shell find -H $(wildcard app deploy nginx sql) -name node_modules -prune -o -name README.md -print)
 install-docs:
 	$(Q)$(call install_pages,docs/*.md,LINKS_OF_MANUAL)
 	$(Q)$(call install_pages,docs/recipes/*.md,LINKS_OF_RECIPES)
