@@ -198,7 +198,7 @@ describe('a worker', () => {
         rig.add('hung', LONG);
         rig.add('cleaning up', { ms: 1500 });
         await rig.pass(10);
-        assert.deepEqual([...report(), logged(rig, 'is stuck')], [true, undefined, 0]);
+        assert.deepEqual([...report(), logged(rig, 'is stuck')], [true, false, 0]);
 
         rig.add('also hung', LONG);
         await rig.pass(10);
