@@ -18,6 +18,10 @@ const EDITS = [
     // The packages' guides lie beside their code, which is today's.
     ['tests/clients/packages.test.mjs', "'app/clients/python/README.md'", "'released/app/clients/python/README.md'"],
     ['tests/clients/node_package.test.mjs', '${installed}/README.md', '${checkout}/released/app/clients/node/README.md'],
+    // Types are checked for the versions of Node and Python that run the programs.
+    ['tests/clients/installed.mjs', "'es2022'", "'esnext'"],
+    ['tests/clients/installed.mjs', "'node16'", "'nodenext', '--types', 'node'"],
+    ['tests/clients/packages.test.mjs', "'--python-version', '3.10', ", ''],
     // Today's requirements have one Django.
     ['tests/clients/library_django.test.mjs', "import { django5, django6 } from './django_versions.mjs';", `
         import { pythonWith } from './venv.mjs';
