@@ -41,4 +41,4 @@ export async function pythonProject(...files) {
 }
 
 export const checkNodeTypes = (cwd, file) => run(path.join(checkout, 'tests/node_modules/.bin/tsc'),
-    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--ignoreConfig', '--target', 'esnext', '--lib', 'esnext', '--module', 'nodenext', file], { cwd });
+    ['--noEmit', '--strict', '--allowJs', '--checkJs', '--skipLibCheck', '--ignoreConfig', '--types', 'node', '--target', 'esnext', '--lib', 'esnext', '--module', 'nodenext', file], { cwd });

@@ -205,7 +205,7 @@ describe('a worker', () => {
         assert.deepEqual(report(), [false, true]);
 
         await rig.pass(85);
-        assert.deepEqual(report(), [true, undefined]);
+        assert.deepEqual(report(), [true, false]);
         assert.deepEqual([logged(rig, 'is stuck'), logged(rig, 'jobs of mail again')], [1, 1]);
     });
 });
