@@ -13,7 +13,7 @@ enum {
     PACER_SHARED_STATEMENTS = 4,
     /* Below this, a convoy takes about as long to come back as a commit would. */
     PACER_SLOW_COMMIT_US = 3000,
-    PACER_EARLY_MS = 1,    /* by then, a small statement has reached its commit */
+    PACER_EARLY_MS = 1, /* by then, a small statement has reached its commit */
 };
 
 /* In statements. A trial that always fails then costs under 1%. */

@@ -33,7 +33,10 @@ describe('an installed Queen', () => {
 
     it('running needs no test tools, and the package declares every library that the build needs', async () => {
         // With an empty package database, an ordinary user is told what is missing.
-        const options = { env: { ...env, DPKG_ADMINDIR: prefix }, cwd: '/', encoding: 'utf8', ...await asUser('nobody') };
+        // This user may be unable to run our Node and Python, so stand-ins pass for them.
+        fs.mkdirSync(`${prefix}/languages`);
+        for (const name of ['node', 'python3']) fs.symlinkSync('/bin/true', `${prefix}/languages/${name}`);
+        const options = { env: { PATH: `${prefix}/languages:${env.PATH}`, DPKG_ADMINDIR: prefix }, cwd: '/', encoding: 'utf8', ...await asUser('nobody') };
         const input = fs.readFileSync(`${checkout}/deploy/install-dependencies.sh`);
         const missing = (purpose) => spawnSync('bash', ['-s', purpose], { ...options, input }).stderr;
         assert.match(missing('test'), /cmocka.*pgtap/);

@@ -144,8 +144,8 @@ static void accepts_each_limit_and_no_more(void **)
 
 static const char *random_json_string(const char *start, unsigned *seed, struct arena *arena)
 {
-    static const char *const pieces[] = {"a", "B",  "0", " ",  "'",    "\"",  "\\",    "\n",
-                                         "=", "!",  "<", "(",  "]",    ",",   " and ", "é",
+    static const char *const pieces[] = {"a",  "B",  "0", " ",  "'",    "\"",  "\\",    "\n",
+                                         "=",  "!",  "<", "(",  "]",    ",",   " and ", "é",
                                          "😀", "\t", "{", "''", "\x01", "\x7f"};
     struct buf text = {0}, json = {0};
     buf_put_slice(&text, slice_of(start));
