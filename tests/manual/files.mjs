@@ -21,7 +21,6 @@ export const MANUAL_TESTS = {
     // The guides to the packages, to Django and to SQS clients
     'tests/clients/guide.test.mjs': {},
     'tests/clients/packages.test.mjs': { except: /^names the files/ }, // their names have the version
-    'tests/clients/node_package.test.mjs': { only: /README/ },
     'tests/clients/library_django.test.mjs': {},
     'tests/clients/sqs_frameworks.test.mjs': {},
 

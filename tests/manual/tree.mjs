@@ -17,7 +17,11 @@ const SHARED = ['build', 'tests/node_modules', 'tests/clients/node', 'tests/clie
 const EDITS = [
     // The packages' guides lie beside their code, which is today's.
     ['tests/clients/packages.test.mjs', "'app/clients/python/README.md'", "'released/app/clients/python/README.md'"],
-    ['tests/clients/node_package.test.mjs', '${installed}/README.md', '${checkout}/released/app/clients/node/README.md'],
+    // The release's own test of the Node guide needs a compiler API that TypeScript has dropped.
+    ['tests/clients/packages.test.mjs', 'const imports = ', `
+        const [example] = blocks('released/app/clients/node/README.md', 'js');
+        await runFirstJob(t, process.execPath, project + '/readme.mjs', example.replace('http://127.0.0.1:6632', context.instance.url));
+        const imports = `],
     // Types are checked for the versions of Node and Python that run the programs.
     ['tests/clients/installed.mjs', "'es2022'", "'esnext'"],
     ['tests/clients/installed.mjs', "'node16'", "'nodenext', '--types', 'node'"],
