@@ -94,7 +94,7 @@ describe('checks', () => {
         it(`in ${source}, the tests of old releases say why they are skipped, and CI fails`, async (t) => {
             const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-source-'));
             t.after(() => fs.rmSync(tree, { recursive: true }));
-            for (const part of ['.ci', 'tests/lib', 'tests/lint', 'tests/pool', 'tests/e2e/system']) {
+            for (const part of ['.ci', 'tests/lib', 'tests/lint', 'tests/manual', 'tests/pool', 'tests/e2e/system']) {
                 fs.cpSync(path.join(checkout, part), path.join(tree, part), { recursive: true });
             }
             // The tree has no programs from which the pool could make a cluster.
