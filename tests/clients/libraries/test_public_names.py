@@ -37,8 +37,9 @@ class PublicNames(unittest.TestCase):
 
     def test_both_forms_have_the_same_parameters(self):
         def parameters_of(kind):
+            """As text, because each class has its own type variables."""
             methods = methods_of(kind)
-            return {name: inspect.signature(methods[name]).parameters for name in methods}
+            return {name: list(map(str, inspect.signature(methods[name]).parameters.values())) for name in methods}
 
         self.assertEqual(parameters_of(Jobs), parameters_of(AsyncJobs))
         self.assertEqual(parameters_of(Task), parameters_of(AsyncTask))

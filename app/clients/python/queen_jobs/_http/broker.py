@@ -72,7 +72,7 @@ class Broker:
         self.blocks = blocks
         self.intercept = intercept
         # `intercept` may be a mock, or may add the tenant or token of each caller.
-        self.share_adds = intercept is None if share_adds is None else share_adds
+        self.share_adds: bool = intercept is None if share_adds is None else share_adds
         self.is_traced = True
         # Marks all requests as those of a task, so that none creates an ordered queue.
         self.task: TaskKind | None = None
