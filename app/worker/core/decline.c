@@ -25,8 +25,7 @@ void decline_tend(struct worker *w)
                               named_timer_ms("spool-head-start", SPOOL_HEAD_START_MS);
 }
 
-/* Every reason is "draining", because an older balancer prefers only such a host to one without
- * workers. */
+/* The balancer ranks the hosts that decline by these two headers. */
 static void decline_mark(struct worker *w, struct request *r, bool lacks_database)
 {
     WORKER_COUNT(w, requests_declined, 1);

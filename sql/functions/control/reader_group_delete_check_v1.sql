@@ -1,6 +1,6 @@
 -- reader_group_delete_check_v1: refuses the deletion of a group that is a reading queue's place.
 --
--- Raises:     SQLSTATE 42710, which hosts of every release answer with 409
+-- Raises:     SQLSTATE 42710, which a worker answers with 409
 -- Tables:     queue_sources, queues (read)
 -- Locks:      none
 create or replace function queen.reader_group_delete_check_v1(p_group_id bigint)

@@ -4,8 +4,7 @@
 -- Parameters: p_updated_at  of the schedule as the caller has read it
 --             p_next_at     its first tick after the pause; NULL = pause it
 -- Returns:    the row; none if it has changed or gone. The caller then looks again.
--- Algorithm:  a paused schedule is put off for ever, which hides it from the keepers of every
---             release.
+-- Algorithm:  a paused schedule is put off for ever, which hides it from the keepers.
 --             Its next_at stays, because an interval counts from there.
 -- Tables:     schedules (update)
 -- Locks:      its row

@@ -134,7 +134,7 @@ static void test_other_geometry_is_refused(void **)
     shm->header->geometry.layout_version++;
     refused("layout version");
     shm->header->geometry.layout_version--;
-    shm->header->geometry.counter_room = COUNTER_ROOM_LEAST - 1;
+    shm->header->geometry.counter_room = SLOT_COUNTERS - 1;
     refused("counter count");
     shm->header->geometry.counter_room = COUNTER_ROOM;
     shm->header->run_dir[1] = 'X';
