@@ -160,7 +160,7 @@ describe('the manual', () => {
 
     it('names the tested version of the Python client', () => {
         const [, version] = /^queen-mq==(.*)$/m.exec(readPage('tests/clients/requirements/queen-2.txt'));
-        assert.ok(readPage('docs/recipes/exactly-once.md').includes(`/pip install queen-mq==${version}\n`));
+        assert.ok(readPage('docs/recipes/exactly-once.md').includes(`/pip install typing_extensions queen-mq==${version}\n`));
         assert.ok(readPage('docs/concepts.md').includes(`\`queen-mq\` ${version} `));
     });
 });
