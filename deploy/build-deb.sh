@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 
 mkdir -p "$out" "$work/queen"
 cp -r Makefile app sql nginx deploy docs deploy/debian "$work/queen"
-cp --parents README.md tests/README.md tests/bench/README.md "$work/queen"
+cp --parents README.md tests/README.md tests/{bench,manual,lib/differential}/README.md "$work/queen"
 cat >"$work/queen/debian/changelog" <<END
 queen ($version) unstable; urgency=medium
 
