@@ -14,6 +14,12 @@ OLD_HOSTS='hosts are connected that are too old'
 KEPT_RUNNING="Queen was not restarted, and its old programs keep running. Correct the error above, and then run $upgrade_command"
 MIGRATION_FAILED=4 # the exit code for the package's postinst, which then fails
 
+fail_installation() {
+    [ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] || die "$1"
+    echo "$1" >&2
+    exit $MIGRATION_FAILED
+}
+
 refuse_beside_old_hosts() {
     local stop="$command down" start="$command up"
     [ "$starter" != systemd ] || stop='systemctl stop queen.target' start='systemctl start queen.target'
@@ -26,9 +32,8 @@ refuse_beside_old_hosts() {
 migration_failed() {
     [[ $1 != *"$OLD_HOSTS"* ]] || refuse_beside_old_hosts
     [[ $1 != *"$ONE_OLD_HOST"* ]] || return 0
-    [[ -n ${DPKG_MAINTSCRIPT_PACKAGE:-} && $1 != *'queenctl migrate as its owner'* ]] || die "$KEPT_RUNNING"
-    echo "$KEPT_RUNNING" >&2
-    exit $MIGRATION_FAILED
+    [[ $1 != *'queenctl migrate as its owner'* ]] || die "$KEPT_RUNNING"
+    fail_installation "$KEPT_RUNNING"
 }
 
 # Shows each line at once, because a migration may wait for a long time.
@@ -71,7 +76,7 @@ restart_by_systemd() {
     "$([ -n "${DPKG_MAINTSCRIPT_PACKAGE:-}" ] && echo deb-systemd-invoke || echo systemctl)" try-restart queen.target
     within 120 units_are_settled || true
     systemctl is-active --quiet queen-migrate.service ||
-        die "Queen has restarted, but does not serve until its migration succeeds: see journalctl -u queen-migrate"
+        fail_installation "Queen has restarted, but is unhealthy until its migration succeeds: see journalctl -u queen-migrate"
 }
 
 # For a checkout. The pool has checked the settings before its migration is refused.

@@ -2,6 +2,7 @@
 #include "ctl/migrate_hosts.h"
 
 #include "ctl/migrate_functions.h"
+#include "ctl/migrate_locks.h"
 #include "pg/revision.h"
 #include "pg/sql.h"
 
@@ -52,11 +53,16 @@ static bool column_is_true(const PGresult *r, int column)
     return *PQgetvalue(r, 0, column) == 't';
 }
 
-/* deploy/upgrade.sh matches the first words of both texts. The list is last, because it may be cut.
- */
-static bool hosts_refuse(const PGresult *r, struct err *err)
+/* deploy/upgrade.sh matches the first words of the last two texts, and restarts a single host.
+ * Each list is last, because it may be cut. */
+static bool hosts_refuse(const PGresult *r, const char *lasting_holders, struct err *err)
 {
     const char *hosts = PQgetvalue(r, 0, COLUMN_HOSTS);
+    if (column_is_true(r, COLUMN_ONLY_THIS) && lasting_holders != NULL)
+        return err_set(err,
+                       "Queen must stop for this migration, which would then have to wait. Nothing "
+                       "was changed. Try again when these transactions have ended: %s",
+                       lasting_holders);
     if (column_is_true(r, COLUMN_ONLY_THIS))
         return err_set(err,
                        "one host is connected that is too old for the new schema. Nothing was "
@@ -70,21 +76,28 @@ static bool hosts_refuse(const PGresult *r, struct err *err)
                    hosts);
 }
 
-bool hosts_check_revisions(PGconn *pg, bool first, struct err *err)
+static bool hosts_watch(PGconn *pg, bool first, struct other_holders *holders, struct err *err)
 {
-    if (!functions_apply_early(pg, "session_is_own_v1.sql", err))
-        return false;
     for (int look = 1;; look++) {
-        PGresult *r = hosts_look(pg, err);
+        PGresult *r = locks_find_others(pg, holders, err) ? hosts_look(pg, err) : NULL;
         if (r == NULL)
             return false;
         bool found = !PQgetisnull(r, 0, COLUMN_HOSTS);
         bool pooled = column_is_true(r, COLUMN_POOLED);
         bool decided = !first || look == LOOKS || (pooled ? found : !found);
-        bool allowed = !decided || !found || hosts_refuse(r, err);
+        bool allowed = !decided || !found || hosts_refuse(r, holders->names, err);
         PQclear(r);
         if (decided)
             return allowed;
         (void)usleep(PAUSE_US);
     }
+}
+
+bool hosts_check_revisions(PGconn *pg, bool first, struct err *err)
+{
+    struct other_holders holders = {};
+    bool allowed = functions_apply_early(pg, "session_is_own_v1.sql", err) &&
+                   hosts_watch(pg, first, &holders, err);
+    PQclear(holders.rows);
+    return allowed;
 }

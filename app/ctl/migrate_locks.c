@@ -81,20 +81,24 @@ static const char take_all_sql[] =
     " end $$";
 
 /* The clients' transactions that hold one of Queen's tables; only those in $1, unless it is NULL.
+ * The condition may narrow them.
  * Autovacuum has no role, and a prepared transaction has no session. */
-static const char holders_sql[] =
-    "select coalesce(array_agg(id order by id), '{}'), string_agg(name, ', ' order by id)"
-    " from (select distinct l.virtualtransaction as id,"
-    "  case when l.pid is null then 'a prepared transaction (see pg_prepared_xacts)'"
-    "  else format('session %s (%s)', l.pid, concat_ws(', ', nullif(a.application_name, ''),"
-    "   'role ' || a.usename, 'from ' || host(a.client_addr),"
-    "   'open for ' || extract(epoch from now() - a.xact_start)::int || ' s')) end as name"
-    "  from pg_locks l join pg_class c on c.oid = l.relation"
-    "  left join pg_stat_activity a on a.pid = l.pid"
-    "  where l.database = (select oid from pg_database where datname = current_database())"
-    "  and c.relnamespace = to_regnamespace('queen') and l.granted and l.mode <> 'SIReadLock'"
-    "  and (l.pid is null or a.usesysid is not null)"
-    "  and ($1::text[] is null or l.virtualtransaction = any ($1))) as holders";
+#define HOLDERS_SQL(condition)                                                                     \
+    "select coalesce(array_agg(id order by id), '{}'), string_agg(name, ', ' order by id)"         \
+    " from (select distinct l.virtualtransaction as id,"                                           \
+    "  case when l.pid is null then 'a prepared transaction (see pg_prepared_xacts)'"              \
+    "  else format('session %s (%s)', l.pid, concat_ws(', ', nullif(a.application_name, ''),"      \
+    "   'role ' || a.usename, 'from ' || host(a.client_addr),"                                     \
+    "   'open for ' || extract(epoch from now() - a.xact_start)::int || ' s')) end as name"        \
+    "  from pg_locks l join pg_class c on c.oid = l.relation"                                      \
+    "  left join pg_stat_activity a on a.pid = l.pid"                                              \
+    "  where l.database = (select oid from pg_database where datname = current_database())"        \
+    "  and c.relnamespace = to_regnamespace('queen') and l.granted and l.mode <> 'SIReadLock'"     \
+    "  and (l.pid is null or a.usesysid is not null)"                                              \
+    "  and ($1::text[] is null or l.virtualtransaction = any ($1))" condition ") as holders"
+static const char holders_sql[] = HOLDERS_SQL("");
+static const char other_holders_sql[] =
+    HOLDERS_SQL(" and (l.pid = pg_backend_pid() or " OWN_SESSION ") is not true");
 enum { HOLDERS_IDS, HOLDERS_NAMES };
 
 /* An event procedure sees the error whichever part of a step has sent the statement. */
@@ -184,5 +188,20 @@ bool locks_give_way(PGconn *pg, struct locks *locks, struct err *err)
     /* A longer wait would not outlast a transaction that has outlasted the pause. */
     locks->near_misses = holders_exist(holders) ? 0 : locks->near_misses + 1;
     PQclear(holders);
+    return true;
+}
+
+bool locks_find_others(PGconn *pg, struct other_holders *holders, struct err *err)
+{
+    const char *earlier = holders->ids;
+    PGresult *rows = sql_rows(pg, other_holders_sql, 1, &earlier, err);
+    if (rows == NULL)
+        return false;
+    PQclear(holders->rows);
+    *holders = (struct other_holders){
+        .rows = rows,
+        .ids = PQgetvalue(rows, 0, HOLDERS_IDS),
+        .names = holders_exist(rows) ? PQgetvalue(rows, 0, HOLDERS_NAMES) : NULL,
+    };
     return true;
 }

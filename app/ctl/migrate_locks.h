@@ -33,4 +33,14 @@ void locks_reset(struct locks *locks);
 /* After a refusal: rolls back, logs who is in the way, and sleeps until the next try is due. */
 [[nodiscard]] bool locks_give_way(PGconn *pg, struct locks *locks, struct err *err);
 
+/* The transactions of other programs that hold Queen's tables. Starts zeroed. */
+struct other_holders {
+    PGresult *rows; /* owns the texts; the caller clears it */
+    const char *ids;
+    const char *names; /* NULL if there are none */
+};
+
+/* Finds them, and in a later call keeps those that are still open. Needs session_is_own_v1. */
+[[nodiscard]] bool locks_find_others(PGconn *pg, struct other_holders *holders, struct err *err);
+
 #endif

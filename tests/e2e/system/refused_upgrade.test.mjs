@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
+import pg from 'pg';
 import { Instance, run, signal, startInstance } from '../../lib/instance.mjs';
 import { buildNext, reloadWith } from '../../lib/internals/next_build.mjs';
 import { databaseUrl, startPgBouncer, startPostgres } from '../../lib/postgres.mjs';
@@ -98,10 +99,23 @@ describe('an upgrade that needs a stop', () => {
         assert.deepEqual(c.first.instance.pids().worker, worker);
     });
 
+    it('does not stop the only connected host while a backup would hold up the migration', async (t) => {
+        await c.sql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where application_name like 'queen-%'"); // the frozen host is cut off
+        await until(async () => (await c.first.get('/health')).status === 200, 'this host connects again');
+        const backup = new pg.Client({ connectionString: c.url, application_name: 'pg_dump' });
+        await backup.connect();
+        t.after(() => backup.end());
+        await backup.query('begin; lock table queen.queues in access share mode');
+        const { worker } = c.first.instance.pids();
+        await assert.rejects(migrate(c.url), /would then have to wait\. Nothing was changed.*: session \d+ \(pg_dump, /);
+        await assert.rejects(reloadWith(c.first.instance, next), /would then have to wait/);
+        await c.assertUnchanged();
+        assert.deepEqual(c.first.instance.pids().worker, worker);
+        await backup.query('rollback');
+    });
+
     it('restarts the only connected host, which keeps its acks, leases and spool', async () => {
         const { first } = c, lease = { batch: 1, leaseSeconds: 3600 };
-        await c.sql("select pg_terminate_backend(pid, 30000) from pg_stat_activity where application_name like 'queen-%'"); // the frozen host is cut off
-        await until(async () => (await first.get('/health')).status === 200, 'this host connects again');
         await until(async () => (await first.pushItems([{ queue: 'ready', payload: 1 }])).json[0].status === 'queued', 'pushes are stored again');
         await first.push('kept', ['acked', 'leased']);
         await (await first.take('kept', ['acked'], lease)).complete();
