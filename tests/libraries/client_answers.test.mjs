@@ -61,10 +61,10 @@ describe("a task's first use", () => {
         assert.equal(await mail.add(1, { id: 'a' }), 'a');
     });
 
-    it('is repeated only until it has an answer', async (t) => {
+    it('is repeated each minute, and sooner without an answer', async (t) => {
         const { jobs, answers, sentTo, clock } = scriptedClient(t);
         const mail = jobs.define('mail');
-        const script = [refusal(503), refusal(500), { warnings: [] }];
+        const script = [refusal(503), refusal(500), { warnings: [] }, { warnings: [] }];
         answers.definitions = () => script.shift();
         const counts = [];
         for (const ms of [0, 9999, 10_000, 10_000 + MINUTE_MS, 60 * MINUTE_MS]) {
@@ -72,7 +72,7 @@ describe("a task's first use", () => {
             await mail.add(1);
             counts.push(sentTo('definitions').length);
         }
-        assert.deepEqual(counts, [1, 1, 2, 3, 3]);
+        assert.deepEqual(counts, [1, 1, 2, 3, 4]);
     });
 });
 

@@ -150,11 +150,11 @@ class QueueChecks(ScriptedCase):
 
 
 class TaskQueues(ScriptedCase):
-    def test_a_first_use_is_repeated_only_until_it_is_answered(self):
+    def test_a_first_use_is_repeated_each_minute_and_sooner_without_an_answer(self):
         task = self.jobs.task("mail")(print)
         create = self.broker.post("/definitions/create")
-        create.side_effect = [answer({}, 503), answer({"warnings": [], "queues": {}})]
-        for seconds, count in (0, 1), (9, 1), (2, 2), (3600, 2):
+        create.side_effect = [answer({}, 503)] + 2 * [answer({"warnings": [], "queues": {}})]
+        for seconds, count in (0, 1), (9, 1), (2, 2), (59, 2), (2, 3):
             self.clock.sleep(seconds)
             task.add(1)
             self.assertEqual(create.call_count, count)

@@ -10,13 +10,17 @@ import sys
 import tempfile
 import threading
 import time
+import traceback
 from contextlib import suppress
 from unittest.mock import patch
 from urllib.error import URLError
 
 from case import jobs
-from queen_jobs import AsyncJobs, Jobs
+from queen_jobs import AsyncJobs, Jobs, QueenError
 from queen_jobs._http.broker import Broker
+from queen_jobs._http.messages import HttpRequest
+from queen_jobs._http.servers import encoded_url
+from queen_jobs._http.transport import _redirected
 from relay import Exchange, Relay, RelayCase
 
 
@@ -73,6 +77,40 @@ class Blocking(RelayCase):
         self.push((behind := Relay(tls)).url)
         self.assertEqual(set(self.relay.tunnels), {(f"127.0.0.1:{behind.server_port}", "Basic YTpi")})
         self.assertEqual([headers["Proxy-Authorization"] for _, headers in behind.pushes], [None])
+
+    def test_a_proxy_that_is_not_valid_shows_no_password(self):
+        for proxy in "http://a:hidden/1@127.0.0.1:1", "http://a:hidden#1@127.0.0.1:1", "socks5://a:hidden@127.0.0.1:1":
+            self.use_proxy(http_proxy=proxy)
+            try:
+                self.push(Relay().url)
+            except ValueError as error:
+                self.assertIn("http_proxy is not valid", str(error))
+                frames = traceback.StackSummary.extract(traceback.walk_tb(error.__traceback__.tb_next), capture_locals=True)
+                self.assertNotIn("hidden", "".join(frames.format()))
+            else:
+                self.fail(proxy)
+
+    def test_a_token_of_intercept_is_not_shown(self):
+        def with_token(request):
+            request.headers["authorization"] = "Bearer a-hidden-token"
+            yield request
+
+        self.relay.on_push = lambda push: push.answer(403, push.headers["Authorization"].encode())
+        with self.assertRaisesRegex(QueenError, r"Bearer \[token\]"):
+            self.finish(self.client(self.relay.url, intercept=with_token).add(self.queue, 1))
+
+    def test_a_redirect_to_another_server_drops_credentials_in_any_case(self):
+        request = HttpRequest("GET", "https://a.example/x", {"authorization": "t", "Cookie": "c", "Accept": "*/*"}, None, 1)
+        self.assertEqual(_redirected(request, "https://b.example/x").headers, {"Accept": "*/*"})
+        self.assertEqual(_redirected(request, "/y").headers, request.headers)
+
+    def test_a_damaged_compressed_answer(self):
+        self.relay.on_push = lambda push: push.answer(201, gzip.compress(b"[]")[:-9], {"Content-Encoding": "gzip"})
+        self.assertRaises(URLError, self.push)
+
+    def test_an_international_name_with_a_port(self):
+        self.assertEqual(encoded_url("http://bücher.рф:6632"), "http://xn--bcher-kva.xn--p1ai:6632")
+        self.assertEqual(encoded_url("http://[::1]:6632"), "http://[::1]:6632")
 
     def test_certificates(self):
         tls, certificate = self.make_certificate()
@@ -154,7 +192,7 @@ class Async(Blocking):
     def test_forks_and_ends_quietly(self):
         ended = subprocess.run([sys.executable, "-c", f"""
 import asyncio, atexit, gc, os, sys
-from queen_jobs import AsyncJobs, Jobs
+from queen_jobs import AsyncJobs, Jobs, QueenError
 def add(run):
     Jobs().add("{self.queue}", 1), run(AsyncJobs().add("{self.queue}", 1))
 closed, kept = asyncio.new_event_loop(), asyncio.new_event_loop()

@@ -76,12 +76,15 @@ export class TaskQueue {
         }
     }
 
-    /** A first use that got no answer is repeated later. */
+    /** It is repeated each minute: a job may have made a deleted queue anew, without options. */
     #currentCreation() {
         const latest = this.#creations.get(this.#name);
         const isFresh = latest && performance.now() < latest.until;
         if (isFresh) return latest;
-        return latest ? this.#keep(this.#createAgain()) : this.#firstCreation();
+
+        // A queue that existed before most likely still does, so any failure is ignored.
+        if (latest) return this.#keep(this.#create(LOOKUP).catch(() => {}));
+        return this.#firstCreation();
     }
 
     #firstCreation() {
@@ -106,19 +109,9 @@ export class TaskQueue {
             await this.#create(FIRST_USE);
         } catch (error) {
             if (!isBrokerAway(error)) throw error;
-            this.#repeatAfter(UNANSWERED_MS);
+            const creation = this.#creations.get(this.#name);
+            if (creation) creation.until = performance.now() + UNANSWERED_MS;
         }
-    }
-
-    /** Any failure is ignored. If the queue is missing, the call finds that out. */
-    #createAgain() {
-        return this.#create(LOOKUP).catch(() => this.#repeatAfter(KEEP_MS));
-    }
-
-    /** @param {number} ms */
-    #repeatAfter(ms) {
-        const creation = this.#creations.get(this.#name);
-        if (creation) creation.until = performance.now() + ms;
     }
 
     /** @param {{ seconds: number }} [limits] */
@@ -132,7 +125,7 @@ export class TaskQueue {
      * @returns {Creation}
      */
     #keep(done) {
-        const creation = { until: Infinity, done, sender: this };
+        const creation = { until: performance.now() + KEEP_MS, done, sender: this };
         this.#creations.set(this.#name, creation);
         done.catch(() => {
             if (this.#creations.get(this.#name) === creation) this.#creations.delete(this.#name);

@@ -79,7 +79,7 @@ def _task_worker_of(worker: Mapping[str, Any], queue: str) -> TaskWorker:
         "host": worker["host"],
         "pid": worker["pid"],
         "state": worker["state"],
-        "stuck": queue in worker.get("stuckQueues", []),
+        "stuck": queue in worker["stuckQueues"],
         "concurrency": worker["concurrency"],
         "running": worker["running"],
         "started_at": worker["startedAt"],

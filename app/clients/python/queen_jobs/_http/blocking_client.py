@@ -49,6 +49,7 @@ def _exchange(connection: HTTPConnection, origin: str, request: HttpRequest) -> 
     connection.sock.settimeout(upload_seconds(request))
     with suppress(ConnectionError):  # The server may have refused the body, with an answer.
         connection.request(request.method, target, request.content, headers)
+    connection.sock.settimeout(request.seconds)
     with connection.getresponse() as answer:
         return response_of(answer.status, answer.headers.raw_items(), answer.read())
 

@@ -1,6 +1,7 @@
 """A request, its answer, and the ways in which there may be none."""
 
 import gzip
+import zlib
 from collections.abc import Callable, Generator, Iterable
 from dataclasses import dataclass, field
 from email.message import Message
@@ -60,7 +61,10 @@ def response_of(status: int, fields: Iterable[tuple[str, str]], content: bytes) 
         key = name.lower()
         headers[key] = f"{headers[key]}, {value}" if key in headers else value
     if content and headers.get("content-encoding") == "gzip":
-        content = gzip.decompress(content)
+        try:
+            content = gzip.decompress(content)
+        except (EOFError, zlib.error) as error:
+            raise OSError(f"the compressed answer is damaged: {error}") from None
     return HttpResponse(status, content, headers)
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from urllib.parse import quote, urlsplit
 from urllib.request import getproxies, proxy_bypass
 
-from .credentials import split_url
+from .credentials import Secret, split_url
 
 IDLE_SECONDS = 4  # Less than most servers keep an idle connection.
 
@@ -28,7 +28,8 @@ def encoded_url(url: str) -> str:
         parts = urlsplit(url)
         is_http = parts.scheme in ("http", "https") and parts.hostname and parts.port != 0
         if is_http and "@" not in parts.netloc and " " not in parts.netloc:
-            host = parts.netloc.encode("idna").decode()
+            name, colon, rest = parts.netloc.partition(":")
+            host = name.encode("idna").decode() + colon + rest
             return f"{parts.scheme}://{host}{quote(parts.path, safe="%/:@!$&'()*+,;=")}"
     raise ValueError(
         "Queen's URL is not valid; write it as http://host:port, and percent-encode any password"
@@ -56,17 +57,27 @@ def proxy_for(origin: str) -> Proxy | None:
     """Reads http_proxy, https_proxy and no_proxy at the first request to each server."""
     parts = urlsplit(origin)
     is_exempt = _is_this_host(parts.hostname or "") or proxy_bypass(parts.netloc)
-    given = None if is_exempt else getproxies().get(parts.scheme)
+    given = Secret("" if is_exempt else getproxies().get(parts.scheme, ""))
     if not given:
         return None
-    url, authorization = split_url(given if "://" in given else f"http://{given}")
     # http.client cannot put TLS inside TLS.
-    usable_schemes = ["http"] if parts.scheme == "https" else ["http", "https"]
-    if urlsplit(url).scheme not in usable_schemes:
+    proxy = _read_proxy(given, ["http"] if parts.scheme == "https" else ["http", "https"])
+    if proxy is None:
         raise ValueError(
-            f"{parts.scheme}_proxy must begin with http://, or no_proxy must name Queen's host"
+            f"{parts.scheme}_proxy is not valid; write it as http://host:port and percent-encode "
+            "any password, or name Queen's host in no_proxy"
         )
-    return Proxy(url, {"Proxy-Authorization": authorization} if authorization else {})
+    return proxy
+
+
+def _read_proxy(given: str, schemes: list[str]) -> Proxy | None:
+    """Raises no error, whose text or local variables would show the password."""
+    url, authorization = split_url(given if "://" in given else f"http://{given}")
+    with suppress(ValueError):
+        parts = urlsplit(url)
+        if parts.scheme in schemes and parts.hostname and parts.port != 0 and "@" not in url:
+            return Proxy(url, {"Proxy-Authorization": authorization} if authorization else {})
+    return None
 
 
 def _is_this_host(host: str) -> bool:

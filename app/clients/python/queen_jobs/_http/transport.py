@@ -6,12 +6,14 @@ from dataclasses import replace
 from urllib.parse import urljoin
 
 from . import blocking_client
+from .credentials import drop_frames, without_secret
 from .messages import HttpRequest, HttpResponse, Intercept, Interception
 from .servers import origin_of
 lazy from . import async_client  # aiohttp is slow to import, and a blocking producer needs none.
 
 REDIRECTS = (301, 302, 303, 307, 308)
 MAX_REDIRECTS = 20
+CREDENTIALS = ("authorization", "cookie")
 
 
 async def send(request: HttpRequest, intercept: Intercept | None, *, blocks: bool) -> HttpResponse:
@@ -42,12 +44,22 @@ async def _serve(interception: Interception, blocks: bool) -> HttpResponse | Non
                 response = await _follow_redirects(request, blocks)
             except OSError as error:
                 response = None
+                drop_frames(error)
                 request = interception.throw(error)
             else:
+                _hide_token(response, request)
                 request = interception.send(response)
     except StopIteration as end:
         returned: HttpResponse | None = end.value
         return returned or response
+
+
+def _hide_token(response: HttpResponse, request: HttpRequest) -> None:
+    """An error page may repeat a token that `intercept` has set, which the caller does not know."""
+    for name, value in request.headers.items():
+        if name.lower() == "authorization" and response.status >= 300:
+            text = response.content.decode("latin-1")  # Any bytes survive this.
+            response.content = without_secret(text, value).encode("latin-1")
 
 
 async def _follow_redirects(request: HttpRequest, blocks: bool) -> HttpResponse:
@@ -69,5 +81,5 @@ def _redirected(request: HttpRequest, location: str) -> HttpRequest:
     origin = origin_of(request.url)
     headers = dict(request.headers)
     if origin_of(url) not in (origin, origin.replace("http:", "https:", 1)):
-        headers.pop("Authorization", None)
+        headers = {name: headers[name] for name in headers if name.lower() not in CREDENTIALS}
     return replace(request, url=url, headers=headers)

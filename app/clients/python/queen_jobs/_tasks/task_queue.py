@@ -1,7 +1,6 @@
 """Makes sure that a task's queue exists when a producer uses it."""
 
 import asyncio
-import math
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
@@ -48,7 +47,7 @@ class TaskQueue:
         return await call(self._broker)
 
     async def _confirm(self) -> None:
-        """Repeats a first use that got no answer, and so may not have set the options."""
+        """It is due each minute: a job may have made a deleted queue anew, without options."""
         self._trust_for(KEEP_SECONDS)
         with suppress(Exception):  # If the queue is missing, the call finds that out.
             await self._create(LOOKUP_SECONDS)
@@ -65,7 +64,7 @@ class TaskQueue:
     async def _create(self, seconds: float = REQUEST_SECONDS) -> None:
         queues = {self._name: {"options": self._options}}
         await send_definitions(self._broker, "definitions/create", queues, seconds)
-        self._trust_for(math.inf)  # The broker reports a deleted queue.
+        self._trust_for(KEEP_SECONDS)
 
     def _trust_for(self, seconds: float) -> None:
         self._known_until[self._name] = time.monotonic() + seconds
