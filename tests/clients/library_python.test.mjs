@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { start } from '../e2e/ctl/program.mjs';
-import { checkout, run } from '../lib/instance.mjs';
+import { checkout } from '../lib/instance.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { COVERAGE_ENV } from '../libraries/coverage.mjs';
 import { pythonWith } from './venv.mjs';

@@ -48,7 +48,7 @@ describe('checks', () => {
     const project = JSON.stringify({ compilerOptions: { checkJs: true, strict: true, ...fewLibraries } });
     for (const [change, files, changed, finding] of [
         ['the file', { 'a.py': 'print(1)\n' }, { 'a.py': 'print(missing)\n' }, /F821/],
-        ['a header that a header includes', { 'a.c': '#include "a.h"\nint f(void)\n{\n    return 1 / N;\n}\n', 'a.h': '#include "b.h"\n', 'b.h': '#define N 1\n' },
+        ['a header that a header includes', { 'a.c': '#include "a.h"\nint f(void)\n{\n    return 2 / N;\n}\n', 'a.h': '#include "b.h"\n', 'b.h': '#define N 1\n' },
             { 'b.h': '#define N 0\n' }, /DivideZero/],
         ['the configuration', { 'a.h': 'int x, y;\n' }, { '.clang-format': 'ColumnLimit: 7\n' }, /clang-format-violations/],
         ['a sourced script', { 'a.sh': '#!/bin/sh\n# shellcheck source-path=SCRIPTDIR\n. ./b.sh\necho "$word"\n', 'b.sh': 'word=1\n' }, { 'b.sh': ':\n' }, /SC2154/],

@@ -1,7 +1,28 @@
-"""Each option of add_in_transaction reaches the broker through its SQL function."""
+"""Each option of add_in_transaction reaches the broker through its SQL function, and the call waits for no request."""
+
+import asyncio
+import queue
+import threading
+from unittest.mock import Mock
 
 import psycopg
 from case import Case, jobs, until
+from queen_jobs import AsyncJobs, Jobs
+
+
+class Waiting(Case):
+    def test_the_check_of_the_queue_does_not_hold_up_the_transaction(self):
+        committed, checks = threading.Event(), queue.Queue()
+
+        def hold(request):
+            checks.put(threading.current_thread() is not threading.main_thread() and committed.wait(60))
+            yield request
+
+        jobs.create_queue(self.queue)
+        Jobs(intercept=hold).add_in_transaction(Mock(), self.queue, 1)
+        asyncio.run(AsyncJobs(intercept=hold).add_in_transaction(Mock(), self.queue, 1))
+        committed.set()
+        self.assertEqual([checks.get(timeout=60), checks.get(timeout=60)], [True, True])
 
 
 class Options(Case):

@@ -141,6 +141,13 @@ class Blocking(RelayCase):
         with self.assertRaisesRegex(TimeoutError, "did not answer within 0.2 seconds"):
             self.finish(Broker(self.relay.url, None, blocks=self.client is Jobs).request("POST", "push", {"items": []}, 0.2))
 
+    def test_the_time_for_an_upload_does_not_extend_the_wait_for_the_answer(self):
+        self.enterContext(patch("queen_jobs._http.messages.SLOWEST_UPLOAD_BYTES", 1))
+        self.relay.on_push = lambda push: threading.Event().wait()
+        broker = Broker(self.relay.url, None, blocks=self.client is Jobs)
+        with self.assertRaisesRegex(TimeoutError, "did not answer within 0.2 seconds"):
+            self.finish(broker.request("POST", "push", {"items": [{"payload": "x" * 20_000}]}, 0.2))
+
     def test_avoids_a_closed_connection(self):
         self.push()
         for each in self.relay.connections:

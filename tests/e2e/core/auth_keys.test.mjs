@@ -45,7 +45,6 @@ async function restart(settings, env) {
 
 before(async () => {
     await once(provider.listen(0, '127.0.0.1'), 'listening');
-    provider.unref(); // Node 18 runs a top-level after() only once nothing keeps the process alive
     publish(jwk('rsa'), jwk('ec'), jwk('ed'), jwk('p384', { alg: 'ES384' }), jwk('p521'), jwk('next', { use: 'enc' }), { kty: 'RSA' }, null);
     instance = await startInstance({
         workers: 1,

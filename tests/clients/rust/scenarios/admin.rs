@@ -1,7 +1,7 @@
 //! Administration of queues, messages, dead letters and traces, and the status reports.
 use crate::broker::*;
 use queen_mq::{AckStatus, DlqParams, QueueOptions, TraceRequest};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 #[tokio::test]
 async fn a_queue_keeps_its_options_until_it_is_deleted() -> Outcome {

@@ -1,6 +1,6 @@
 //! The opt-in binary push and transaction bodies, and pops that ask for frames.
 use crate::broker::*;
-use queen_mq::push_binary::{encode_push_binary, encode_push_frames, encode_transaction_frames, PushBatch, PushCounts, CONTENT_TYPE};
+use queen_mq::push_binary::{CONTENT_TYPE, PushBatch, PushCounts, encode_push_binary, encode_push_frames, encode_transaction_frames};
 use queen_mq::{AckStatus, Expiry, PushItem, PushResult, PushStatus, Queen, QueueOptions, TransactionResponse, TxnPushItem};
 use serde_json::json;
 

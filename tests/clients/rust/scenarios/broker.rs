@@ -1,6 +1,6 @@
 //! The broker under test, and steps that several scenarios share.
 use queen_mq::{Config, Message, PushItem, Queen, QueueBuilder};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 pub type Outcome<T = ()> = Result<T, Box<dyn std::error::Error>>;

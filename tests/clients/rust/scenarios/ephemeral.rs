@@ -1,7 +1,7 @@
 //! Ephemeral queues.
 use crate::broker::*;
 use queen_mq::{BufferOptions, EphemeralAck, EphemeralBatch, EphemeralOptions, EphemeralOutcome, EphemeralPolicy, EphemeralWindowBuffer};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 fn contents(batch: &EphemeralBatch) -> Value {
     batch.messages.iter().map(|m| m.payload.clone()).collect()

@@ -1,6 +1,6 @@
 //! A job queue through the consumer loops with their default settings.
 use crate::broker::*;
-use crate::first_programs::{drain, Runs};
+use crate::first_programs::{Runs, drain};
 use queen_mq::Message;
 use serde_json::json;
 use std::time::Duration;

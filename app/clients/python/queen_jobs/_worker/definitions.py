@@ -54,7 +54,7 @@ class Definitions:
 
         async def post(queues: Mapping[str, object]) -> Any:
             answer = await self._post_as_worker(queues)
-            for change in answer.get("changes", []):
+            for change in answer["changes"]:
                 log.warning(
                     "This worker's definition of %s has %s", change["queue"], _text_of(change)
                 )
@@ -122,7 +122,7 @@ class Definitions:
                 sent.problems.update(dict.fromkeys(queues, str(error)))
         else:
             self._accepted.update({task.queue: task for task in tasks})
-            sent.descriptions.update(answer.get("queues", {}))
+            sent.descriptions.update(answer["queues"])
 
 
 def reasons_of(problems: dict[str, str]) -> list[str]:
