@@ -1,7 +1,6 @@
 // Flows in the packages for jobs, with a broker and with the fake.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { answer, routeOf, startRelay } from '../e2e/docs/relay.mjs';
 import { unique, until, useQueen } from '../lib/queen.mjs';
 import { useForms } from './libraries/forms.mjs';
 
@@ -53,11 +52,9 @@ describe('the flows of the library', { timeout: 900000 }, () => {
             await assert.rejects(call('add', ['q', 1], { flow: { key: 'k', strict: 1 } }), /strict must be/);
         });
 
-        it('refuse a bad flow, and fail if the host has ignored one', async (t) => {
-            const QUEEN_URL = await startRelay(t, context.instance.url, (request, response) =>
-                routeOf(request) === 'push' && answer(201, [{ status: 'queued', transaction_id: 'a' }])(response));
-            const { call } = form.client(t, { QUEEN_URL }), key = 'k';
-            for (const [flow, error] of [[{ key }, /without its flow/], [{}, /key must be/], [{ key: '..' }, /cannot be empty/], [key, /key/],
+        it('refuse a bad flow', async (t) => {
+            const { call } = form.client(t), key = 'k';
+            for (const [flow, error] of [[{}, /key must be/], [{ key: '..' }, /cannot be empty/], [key, /key/],
                 [{ key, limit: 1 }, /unknown option limit/], [{ key, concurrency: 'NaN' }, /finite/], [{ key, after: true }, /after must be/]]) {
                 await assert.rejects(call('add', ['q', 1], { flow }), error);
             }

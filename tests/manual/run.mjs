@@ -20,6 +20,9 @@ import { problemsOf } from './verdict.mjs';
 async function check(file, tree) {
     await prepareTree(tree);
     process.chdir(tree);
+    // The tree has no history, so its cases about still earlier releases are skipped without a report.
+    delete process.env.QUEEN_TEST_RELEASES_REQUIRED;
+    delete process.env.QUEEN_TEST_SKIPPED;
     const { only, except } = MANUAL_TESTS[file];
     const execArgv = [`--import=${import.meta.resolve('../pool/crashes.mjs')}`];
     const stream = run({ files: [path.join(tree, file)], execArgv, testNamePatterns: only, testSkipPatterns: except });

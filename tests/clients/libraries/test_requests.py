@@ -188,4 +188,4 @@ class Proxies(unittest.TestCase):
 
     @patch.dict("os.environ", https_proxy="socks5://proxy.invalid", clear=True)
     def test_a_kind_of_proxy_that_cannot_be_used_is_refused(self):
-        self.assertRaisesRegex(ValueError, "https_proxy must begin with http://", proxy_for, "https://far.invalid")
+        self.assertRaisesRegex(ValueError, "https_proxy is not valid; write it as http://", proxy_for, "https://far.invalid")
