@@ -34,6 +34,8 @@ const PHPCS_CONFIG = 'tests/lint/phpcs.xml';
 const SQL_WIDTH = 100;
 const AWK_LONG_LINES = `length($0) > ${SQL_WIDTH} { print FILENAME ":" FNR ": longer than ${SQL_WIDTH} columns"; found = 1 } END { exit found }`;
 const C_FLAGS = process.env.QUEEN_TEST_LINT_CPPFLAGS?.match(/\S+/g) ?? [];
+/** The steps for each function. With the default of 225,000, the few functions that exhaust it take two thirds of the time. */
+const ANALYZER_LIMIT = ['-Xclang', '-analyzer-config', '-Xclang', 'max-nodes=25000'];
 const INCLUDE_FOLDERS = C_FLAGS.filter((flag) => flag.startsWith('-I')).map((flag) => flag.slice(2));
 
 /** @type {(pattern: RegExp) => (file: string) => boolean} */
@@ -132,7 +134,7 @@ function linters(exempt, released) {
     }, {
         program: 'clang-tidy-22',
         checks: named(/\.c$/),
-        options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c23', ...C_FLAGS],
+        options: ([file]) => ['--quiet', ...tidyChecks(file), `--header-filter=(${headerFilter(file)})$`, file, '--', '-std=c23', ...ANALYZER_LIMIT, ...C_FLAGS],
         inputs: tidyInputs,
         singly: true,
     }];

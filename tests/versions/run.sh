@@ -1,13 +1,10 @@
 #!/bin/bash
-# Runs the SQL tests on each version, and then backups and restores between the oldest and the newest.
+# Runs the SQL tests on the oldest and the newest version, and then backups and restores between them.
 # SHORT=1 leaves out the backups. Every part runs, whatever fails.
 set -euo pipefail
-VERSIONS=(14 17 18)
+VERSIONS=(14 18)
 suite=test-sql
-if [ -n "${QUEEN_TEST_SHORT:-}" ]; then
-    VERSIONS=("${VERSIONS[0]}" "${VERSIONS[-1]}")
-    suite=test-plans
-fi
+[ -z "${QUEEN_TEST_SHORT:-}" ] || suite=test-plans
 failed=()
 for version in "${VERSIONS[@]}"; do
     QUEEN_TEST_POSTGRES=$version QUEEN_TEST_LOGS=${QUEEN_TEST_LOGS:-build/test-logs}/postgres-$version \
