@@ -70,7 +70,7 @@ describe('the selection of tests', () => {
     describe('in the short form, after a release', () => {
         const [long, second, third] = LONG_FILES, migration = 'sql/migrations/0001_first.sql';
         const tree = makeTree(['tests/pool', 'tests/lib'], { [long]: '', [second]: '', [third]: '', [migration]: '', 'sql/migrations/README.md': '',
-            'tests/pool/long.txt': `${long}\n${second}\n${third}\n`, 'tests/pool/durations.txt': `700 ${long}\n700 ${second}\n10 ${third}\n` });
+            'tests/pool/long.txt': `${long}\n${second}\n${third}\n`, 'tests/pool/durations.txt': `70 ${long}\n70 ${second}\n10 ${third}\n` });
         const commit = 'git -c user.name=t -c user.email=t@localhost commit -qam t';
         const script = `const { BUILT_RELEASES } = await import('./tests/lib/release.mjs'), { leftOutOfShortForm } = await import('./tests/pool/short.mjs');
             console.log(JSON.stringify({ built: BUILT_RELEASES, ...leftOutOfShortForm('.') }));`;

@@ -6,8 +6,8 @@ import { expectedSeconds } from './durations.mjs';
 
 export const LONG_FILES = fs.readFileSync(new URL('long.txt', import.meta.url), 'utf8').split('\n').filter((line) => /^[^#]/.test(line));
 
-/** Of durations.txt. About six tests run at once, so on two cores this adds two or three minutes. */
-const ALLOWED_SECONDS = 800;
+/** Of durations.txt. About six tests run at once, so on two cores this adds under a minute. */
+const ALLOWED_SECONDS = 100;
 
 /**
  * Of the long files that differ from the latest release, those that changed last run, as far as the allowance goes.
