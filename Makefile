@@ -57,7 +57,7 @@ help:
 	@echo 'make test         a test of each main feature, within five minutes: the files of tests/pool/quick.txt'
 	@echo 'make test-all     adds the linters and all other unit, SQL, HTTP, library, browser, deployment and crash tests; needs PyPI'
 	@echo "make test-release adds third-party clients, failover, packages, the latest release's manual, sanitized HTTP tests,"
-	@echo '                  other PostgreSQL versions, the container and systemd, within 75 minutes; needs root'
+	@echo '                  other PostgreSQL versions, the container and systemd, in about 75 minutes; needs root'
 	@echo '  None runs soak, test-arm64, test-debian, fuzz or bench. tests/README.md lists these, and each part as a target.'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
