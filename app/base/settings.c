@@ -154,6 +154,8 @@ bool settings_load(struct settings *out, struct err *err)
 #undef NUMBER
 #undef TEXT
 #undef SECRET
+    if (settings_env("JWT_ENABLED") == NULL)
+        out->jwt_enabled = *out->jwt_secret || *out->jwt_public_key || *out->jwt_jwks_url;
     if (*out->encryption_key == '\0' && settings_file_has_comment_for_key())
         return err_set(err, "QUEEN_ENCRYPTION_KEY has only a comment in the settings file: add a "
                             "key (openssl rand -hex 32), or remove the line to encrypt nothing");
