@@ -11,7 +11,7 @@ A setting comes from the environment, else from the settings file, else from its
 
 Each line is `NAME=value`, a `#` comment or blank, in UTF-8. A later line overrides an earlier one.
 
-- Nothing is expanded, so `JWT_SECRET=$(openssl rand -hex 32)` sets that very text.
+- Nothing is expanded, so write a command's output, not `$(command)`.
 - One pair of quotes is removed. Quoted text that begins with `-----BEGIN` may span lines.
 - A `#` after a space starts a comment. In a secret or a database URL it stays part of the value, so put those comments on a line of their own.
 

@@ -3,6 +3,9 @@
 
 #include "auth/accepted.h"
 #include "auth/jose.h"
+#include "base/arena.h"
+#include "base/settings_secret.h"
+#include "base/settings_syntax.h"
 #include "wire/base64.h"
 
 #include <errno.h>
@@ -11,6 +14,8 @@
 #include <openssl/param_build.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
+
+enum { SECRET_MIN_BYTES = 32 }; /* RFC 7518, section 3.2 */
 
 /* Takes the material. Returns NULL if its type is unsupported. */
 static struct token_key *key_set_add(struct key_set *set, EVP_PKEY *material)
@@ -42,13 +47,66 @@ void key_set_free(struct key_set *set)
     *set = (struct key_set){0};
 }
 
-static bool key_set_add_secret(struct key_set *set, const char *secret, struct err *err)
+/* Why a stranger could know or guess the secret, or NULL. */
+static const char *secret_weakness(const char *secret)
+{
+    if (settings_syntax_expects_shell(secret))
+        return "is shell syntax, which is not expanded";
+    if (settings_secret_is_comment(secret))
+        return "is a comment";
+    if (settings_secret_names_file(secret))
+        return "is a file's name, which belongs in the setting that ends in _FILE";
+    return strlen(secret) < SECRET_MIN_BYTES ? "has fewer than 32 bytes" : NULL;
+}
+
+static bool key_set_add_secret(struct key_set *set, const char *name, const char *secret,
+                               struct err *err)
 {
     if (strstr(secret, "-----BEGIN") != NULL)
-        return err_set(err, "JWT_SECRET holds a PEM key; a public key belongs in JWT_PUBLIC_KEY");
+        return err_set(err, "%s holds a PEM key; a public key belongs in JWT_PUBLIC_KEY", name);
+    const char *weakness = secret_weakness(secret);
+    if (weakness != NULL)
+        return err_set(err,
+                       "%s %s. Others could sign tokens with it, so use what `openssl rand -hex "
+                       "32` prints",
+                       name, weakness);
     EVP_PKEY *material =
         EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, NULL, (const uint8_t *)secret, strlen(secret));
-    return key_set_add(set, material) != NULL || err_set(err, "OpenSSL rejects JWT_SECRET");
+    return key_set_add(set, material) != NULL || err_set(err, "OpenSSL rejects %s", name);
+}
+
+/* Takes the text up to the next comma or line break, without the white space around it. Unlike the
+ * entries of other lists, a secret may hold any character. */
+static const char *secret_list_next(const char **list, struct arena *arena)
+{
+    struct buf entry = {0};
+    const char *p = *list;
+    for (; *p != '\0' && *p != ',' && *p != '\n'; p++) {
+        if (p[0] == '\\' && p[1] == ',')
+            p++;
+        buf_putc(&entry, *p);
+    }
+    *list = *p != '\0' ? p + 1 : p;
+    const char *secret = arena_cstr(arena, slice_trim(buf_slice(&entry)));
+    buf_free(&entry);
+    return secret;
+}
+
+static bool key_set_add_secrets(struct key_set *set, const struct settings *settings,
+                                struct err *err)
+{
+    const char *list = settings->jwt_old_secrets;
+    if (*settings->jwt_secret == '\0')
+        return *list == '\0' || err_set(err, "JWT_OLD_SECRETS needs JWT_SECRET");
+    struct arena arena = {0};
+    bool added = key_set_add_secret(set, "JWT_SECRET", settings->jwt_secret, err);
+    while (added && *list != '\0') {
+        const char *secret = secret_list_next(&list, &arena);
+        if (*secret != '\0')
+            added = key_set_add_secret(set, "an entry of JWT_OLD_SECRETS", secret, err);
+    }
+    arena_free(&arena);
+    return added;
 }
 
 /* Environment files and web consoles often hold a key on one line, with \n for its line breaks. */
@@ -63,38 +121,50 @@ static void pem_unescape(const char *pem, struct buf *out)
 }
 
 /* A certificate only carries the key: its dates and its issuer are not checked. */
-static EVP_PKEY *pem_public_key(const char *pem)
+static EVP_PKEY *pem_first_key(BIO *text)
 {
-    struct buf plain = {0};
-    pem_unescape(pem, &plain);
-    BIO *text = BIO_new_mem_buf(plain.p, (int)plain.n);
-    if (text == NULL)
-        die("out of memory");
     EVP_PKEY *material = PEM_read_bio_PUBKEY(text, NULL, NULL, NULL);
     if (material == NULL && BIO_reset(text) == 1) {
         X509 *certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
         material = certificate != NULL ? X509_get_pubkey(certificate) : NULL;
         X509_free(certificate);
     }
-    BIO_free(text);
-    buf_free(&plain);
     return material;
 }
 
+static bool key_set_add_public(struct key_set *set, EVP_PKEY *material,
+                               const struct algorithm *algorithm, struct err *err)
+{
+    const struct token_key *key = key_set_add(set, material);
+    if (key == NULL)
+        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: RSA of at "
+                            "least 2048 bits, P-256, P-384, P-521 or Ed25519");
+    if (algorithm != NULL && algorithm->key_type != key->type)
+        return err_set(err, "JWT_PUBLIC_KEY is not a key for JWT_ALGORITHM=%s", algorithm->name);
+    return true;
+}
+
+/* Further public keys allow a change-over. Further certificates are not read: they are issuers'. */
 static bool key_set_add_pem(struct key_set *set, const char *pem, const struct algorithm *algorithm,
                             struct err *err)
 {
     if (strstr(pem, "PRIVATE KEY") != NULL)
         return err_set(err, "JWT_PUBLIC_KEY holds a private key; use `openssl pkey -pubout`");
-    const struct token_key *key = key_set_add(set, pem_public_key(pem));
-    if (key == NULL)
-        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: %s",
-                       strstr(pem, "-----BEGIN") == NULL
-                           ? "it takes the text itself, and JWT_PUBLIC_KEY_FILE takes a file name"
-                           : "RSA of at least 2048 bits, P-256, P-384, P-521 or Ed25519");
-    if (algorithm != NULL && algorithm->key_type != key->type)
-        return err_set(err, "JWT_PUBLIC_KEY is not a key for JWT_ALGORITHM=%s", algorithm->name);
-    return true;
+    if (strstr(pem, "-----BEGIN") == NULL)
+        return err_set(err, "JWT_PUBLIC_KEY must be a PEM public key or certificate: it takes the "
+                            "text itself, and JWT_PUBLIC_KEY_FILE takes a file name");
+    struct buf plain = {0};
+    pem_unescape(pem, &plain);
+    BIO *text = BIO_new_mem_buf(plain.p, (int)plain.n);
+    if (text == NULL)
+        die("out of memory");
+    bool added = key_set_add_public(set, pem_first_key(text), algorithm, err);
+    for (EVP_PKEY *next; added && (next = PEM_read_bio_PUBKEY(text, NULL, NULL, NULL)) != NULL;)
+        added = key_set_add_public(set, next, algorithm, err);
+    ERR_clear_error();
+    BIO_free(text);
+    buf_free(&plain);
+    return added;
 }
 
 bool key_set_uses_jwks(const struct settings *settings)
@@ -124,6 +194,9 @@ static bool key_set_check_jwks(const struct settings *settings, struct err *err)
     const char *url = settings->jwt_jwks_url, *ca_file = settings->jwt_jwks_ca_file;
     if (strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0)
         return err_set(err, "JWT_JWKS_URL must begin with https:// or http://");
+    if (*settings->jwt_audience == '\0')
+        return err_set(err, "JWT_JWKS_URL needs JWT_AUDIENCE, or the provider's tokens for other "
+                            "services would be accepted. Set it to the aud of your tokens");
     return *ca_file == '\0' || key_set_check_ca_file(ca_file, err);
 }
 
@@ -139,8 +212,7 @@ bool key_set_load(struct key_set *set, const struct settings *settings, struct e
                        name);
     bool takes_secret = algorithm == NULL || algorithm->key_type == KEY_SECRET;
     bool takes_public = algorithm == NULL || algorithm->key_type != KEY_SECRET;
-    if (takes_secret && *settings->jwt_secret != '\0' &&
-        !key_set_add_secret(set, settings->jwt_secret, err))
+    if (takes_secret && !key_set_add_secrets(set, settings, err))
         return false;
     if (takes_public && *settings->jwt_public_key != '\0' &&
         !key_set_add_pem(set, settings->jwt_public_key, algorithm, err))
@@ -148,6 +220,11 @@ bool key_set_load(struct key_set *set, const struct settings *settings, struct e
     set->configured = set->count;
     if (key_set_uses_jwks(settings))
         return key_set_check_jwks(settings, err);
+    if (set->count == 0 && !takes_public && (*settings->jwt_public_key || *settings->jwt_jwks_url))
+        return err_set(err,
+                       "JWT_ALGORITHM=%s takes only JWT_SECRET. For JWT_PUBLIC_KEY or "
+                       "JWT_JWKS_URL, set it to the alg of your tokens, such as RS256",
+                       name);
     return set->count > 0 ||
            err_set(err, "JWT_ALGORITHM=%s needs %s%s%s", name, takes_secret ? "JWT_SECRET" : "",
                    algorithm == NULL ? ", " : "",

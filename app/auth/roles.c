@@ -54,9 +54,8 @@ static unsigned roles_of_claim(const struct settings *settings, json_object *cla
 
 unsigned roles_of_claims(const struct settings *settings, json_object *claims)
 {
-    unsigned roles = roles_of_claim(settings, claims, settings->jwt_roles_claim) |
-                     roles_of_claim(settings, claims, settings->jwt_roles_array_claim);
-    return roles & ROLE_OPERATOR ? roles | ROLE_ADMIN : roles;
+    return roles_of_claim(settings, claims, settings->jwt_roles_claim) |
+           roles_of_claim(settings, claims, settings->jwt_roles_array_claim);
 }
 
 unsigned roles_named(struct slice name)

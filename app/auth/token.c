@@ -6,7 +6,6 @@
 #include "auth/jose.h"
 #include "auth/roles.h"
 #include "auth/tenant_id.h"
-#include "base/logger.h"
 #include "wire/base64.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
@@ -29,6 +28,7 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_ISSUED_IN_FUTURE] = "Token issued in the future",
         [TOKEN_BAD_ISSUER] = "Invalid token issuer",
         [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
+        [TOKEN_UNEXPECTED_AUDIENCE] = "Invalid token audience: JWT_AUDIENCE must list the aud",
         [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 255 bytes",
         [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of 1 to 1024 bytes",
         [TOKEN_MISPLACED_TENANT] = "Invalid token claims: the tenant is not at JWT_TENANT_CLAIM",
@@ -127,9 +127,9 @@ static enum token_verdict token_check_claims(const struct settings *settings, js
     if (*settings->jwt_issuer != '\0' &&
         !slice_is(jose_member(claims, "iss"), settings->jwt_issuer))
         return TOKEN_BAD_ISSUER;
-    if (*settings->jwt_audience != '\0' && !token_is_for(settings->jwt_audience, claims))
-        return TOKEN_BAD_AUDIENCE;
-    return TOKEN_VALID;
+    if (*settings->jwt_audience != '\0')
+        return token_is_for(settings->jwt_audience, claims) ? TOKEN_VALID : TOKEN_BAD_AUDIENCE;
+    return json_object_object_get(claims, "aud") == NULL ? TOKEN_VALID : TOKEN_UNEXPECTED_AUDIENCE;
 }
 
 /* Leaves out unchanged if the value is absent or null. */
@@ -179,8 +179,7 @@ static bool token_may_be_queues(json_object *value)
            json_object_is_type(value, json_type_string);
 }
 
-/* A token without the claim reaches every queue, so once the claim is renamed, a token that has it
- * elsewhere is refused. Under the default name, a nested one may be another service's. */
+/* A token without the claim reaches every queue, so one that has it elsewhere is refused. */
 static enum token_verdict token_read_queues(const struct settings *settings, json_object *claims,
                                             struct arena *arena, struct caller *caller)
 {
@@ -189,15 +188,8 @@ static enum token_verdict token_read_queues(const struct settings *settings, jso
         return token_read_queue_list(claim.value, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
     bool misplaced = claim.state == CLAIM_BROKEN ||
                      claim_occurs(claims, settings->jwt_queues_claim, token_may_be_queues) ||
-                     claim_occurs(claims, "queues", token_may_be_queues);
-    if (!misplaced)
-        return TOKEN_VALID;
-    if (strcmp(settings->jwt_queues_claim, "queues") != 0)
-        return TOKEN_MISPLACED_QUEUES;
-    LOGGER_EVENT(LOGGER_WARN, "auth",
-                 "a nested queues claim confines nothing until JWT_QUEUES_CLAIM names it",
-                 {"subject", caller->subject});
-    return TOKEN_VALID;
+                     token_may_be_queues(json_object_object_get(claims, "queues"));
+    return misplaced ? TOKEN_MISPLACED_QUEUES : TOKEN_VALID;
 }
 
 static bool token_read_tenant_id(const struct settings *settings, json_object *value,
@@ -219,8 +211,8 @@ static bool token_may_be_tenant(json_object *)
     return true;
 }
 
-/* Also decides who is an operator. Without JWT_ROLE_OPERATOR that is an admin whose token shows no
- * trace of a tenant, so an unreadable claim must never pass for a missing one. */
+/* The operator's role counts only in a token without a tenant, so an unreadable claim must never
+ * pass for a missing one. */
 static enum token_verdict token_read_tenant(const struct settings *settings, json_object *claims,
                                             struct arena *arena, struct caller *caller)
 {
@@ -234,9 +226,8 @@ static enum token_verdict token_read_tenant(const struct settings *settings, jso
     if (claim.state == CLAIM_BROKEN ||
         (*name != '\0' && claim_occurs(claims, name, token_may_be_tenant)))
         return TOKEN_MISPLACED_TENANT;
-    if (claim.state == CLAIM_ABSENT && *settings->jwt_role_operator == '\0' &&
-        caller_may(caller, ACCESS_ADMIN))
-        caller->roles |= ROLE_OPERATOR;
+    if (caller_may(caller, ACCESS_OPERATOR))
+        caller->roles |= ROLE_ADMIN;
     return TOKEN_VALID;
 }
 

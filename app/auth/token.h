@@ -25,6 +25,7 @@ enum token_verdict {
     TOKEN_ISSUED_IN_FUTURE,
     TOKEN_BAD_ISSUER,
     TOKEN_BAD_AUDIENCE,
+    TOKEN_UNEXPECTED_AUDIENCE, /* the token names its recipients, but this broker has no name */
     TOKEN_BAD_SUBJECT,
     TOKEN_BAD_TENANT,
     TOKEN_MISPLACED_TENANT,

@@ -133,6 +133,18 @@ static bool settings_check_queue_defaults(const struct settings *s, struct err *
                    s->default_retry_scope);
 }
 
+/* The defaults that follow from other settings. Where the roles are renamed, "operator" may be a
+ * role of another service, so it must not gain rights here. */
+static void settings_derive_access(struct settings *s)
+{
+    if (settings_env("JWT_ENABLED") == NULL)
+        s->jwt_enabled =
+            *s->jwt_secret || *s->jwt_old_secrets || *s->jwt_public_key || *s->jwt_jwks_url;
+    bool has_tenants = s->tenancy_header || *s->jwt_tenant_claim != '\0';
+    if (*s->jwt_role_operator == '\0' && has_tenants && strcmp(s->jwt_role_admin, "admin") == 0)
+        s->jwt_role_operator = "operator";
+}
+
 bool settings_load(struct settings *out, struct err *err)
 {
     if (!settings_file_apply(err))
@@ -154,8 +166,7 @@ bool settings_load(struct settings *out, struct err *err)
 #undef NUMBER
 #undef TEXT
 #undef SECRET
-    if (settings_env("JWT_ENABLED") == NULL)
-        out->jwt_enabled = *out->jwt_secret || *out->jwt_public_key || *out->jwt_jwks_url;
+    settings_derive_access(out);
     if (*out->encryption_key == '\0' && settings_file_has_comment_for_key())
         return err_set(err, "QUEEN_ENCRYPTION_KEY has only a comment in the settings file: add a "
                             "key (openssl rand -hex 32), or remove the line to encrypt nothing");
@@ -170,7 +181,7 @@ static void settings_warn_secret(const char *name, const char *path, const char 
     if (stray != NULL)
         (void)err_set(&warning, "%s_FILE: %s has %s; that is kept as part of the value", name, path,
                       stray);
-    else if (strncmp(value + strspn(value, " \t"), "# ", 2) == 0 && strchr(value, '\n') == NULL)
+    else if (settings_secret_is_comment(value))
         (void)err_set(&warning, "%s looks like a comment, and is used as the value", name);
     else if (path == NULL && settings_secret_names_file(value))
         (void)err_set(&warning,

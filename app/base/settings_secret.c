@@ -47,7 +47,7 @@ const char *settings_secret_stray(const char *name, const char *content)
         strstr(content, zero_width_space) != NULL)
         return "an invisible character";
     /* White space means nothing in PEM text, and separates the entries of a list. */
-    if (strcmp(name, "JWT_PUBLIC_KEY") == 0 || strcmp(name, "QUEEN_ENCRYPTION_OLD_KEYS") == 0)
+    if (strcmp(name, "JWT_PUBLIC_KEY") == 0 || strstr(name, "_OLD_") != NULL)
         return NULL;
     if (slice_trim(slice_of(content)).n < n)
         return "white space at its start or end";
@@ -57,6 +57,11 @@ const char *settings_secret_stray(const char *name, const char *content)
         if (iscntrl((unsigned char)content[i]))
             return "a control character";
     return NULL;
+}
+
+bool settings_secret_is_comment(const char *value)
+{
+    return strncmp(value + strspn(value, " \t"), "# ", 2) == 0 && strchr(value, '\n') == NULL;
 }
 
 bool settings_secret_names_file(const char *value)

@@ -12,6 +12,9 @@
  * in the secret, because removing them would change a key that is in use. */
 const char *settings_secret_stray(const char *name, const char *content);
 
+/* Whether a secret's value is only a comment, as Docker's --env-file passes one on. */
+bool settings_secret_is_comment(const char *value);
+
 /* Whether a secret's value is the path of an existing file, or has the shape of one. */
 bool settings_secret_names_file(const char *value);
 

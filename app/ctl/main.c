@@ -307,7 +307,7 @@ static const struct command commands[] = {
      "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--tenant TENANT]",
      "Print a token signed with JWT_SECRET.\n"
      "ROLE is admin, read-write, read-only or write-only.\n"
-     "With JWT_ROLE_OPERATOR set, it can also be operator.\n"
+     "With tenants, it can also be operator.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.",
      mint_command},
     {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> | id NAME",

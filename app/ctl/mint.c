@@ -36,7 +36,7 @@ static bool mint_set_role(const struct settings *settings, json_object *claims, 
         return err_set(err, "--role must be operator, admin, read-write, read-only or write-only");
     if (strcmp(role, "operator") == 0 &&
         (*setting == '\0' || json_object_object_get_ex(claims, settings->jwt_tenant_claim, NULL)))
-        return err_set(err, "--role operator needs the setting JWT_ROLE_OPERATOR, and no --tenant");
+        return err_set(err, "--role operator needs a name in JWT_ROLE_OPERATOR, and no --tenant");
     /* Where the subject is the role, as for Kubernetes accounts, --sub must survive. */
     if (json_object_object_get_ex(claims, name, NULL))
         name = settings->jwt_roles_array_claim;

@@ -50,7 +50,7 @@ describe('Queen with its own nginx and PostgreSQL', () => {
     });
 
     it('queen ready fails without token keys', async (t) => {
-        const keys = { JWT_ENABLED: 'true', JWT_ALGORITHM: 'RS256', JWT_JWKS_URL: `http://127.0.0.1:${await freePort()}/` };
+        const keys = { JWT_ENABLED: 'true', JWT_ALGORITHM: 'RS256', JWT_AUDIENCE: 'queen', JWT_JWKS_URL: `http://127.0.0.1:${await freePort()}/` };
         const keyless = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url, QUEEN_NGINX: 'false', ...keys } });
         t.after(() => keyless.stop());
         await assert.rejects(queen('ready', keyless), /not healthy/);

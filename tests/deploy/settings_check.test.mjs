@@ -100,7 +100,7 @@ describe('queenctl check', () => {
             ...['mq.example.com', 'https://', 'https://mq.example.com/?a', 'https://me:secret@mq.example.com'].map((url) => [{ QUEEN_SQS_URL: url }, 1, /QUEEN_SQS_URL: a URL such as/]),
             [{ QUEEN_SQS_URL: 'http://[::1]:8080/mq/' }, 0, /^$/],
             [{ ...jwt, JWT_PUBLIC_KEY: 'public' }, 1, /JWT_PUBLIC_KEY_FILE takes a file name/],
-            [{ JWT_ENABLED: 'true', JWT_SECRET: '/run/secrets/a-secret-with-a-long-name' }, 0, /JWT_SECRET_FILE reads a file/],
+            [{ JWT_ENABLED: 'true', JWT_SECRET: '/run/secrets/a-secret-with-a-long-name' }, 1, /JWT_SECRET_FILE reads a file/],
             [{ QUEEN_ENCRYPTION_KEY: `${dir}/key.pem` }, 1, /QUEEN_ENCRYPTION_KEY_FILE reads a file/],
             [{ DEFAULT_SUBSCRIPTION_MODE: 'New-Only', JWT_ENABLED: 'true', JWT_SECRET: `/${'x'.repeat(42)}` }, 0, /^$/],
         ]) {

@@ -105,12 +105,12 @@ describe('the settings file', () => {
         }
     });
 
-    it('warns that shell syntax is not expanded', () => {
+    it('refuses a secret that is shell syntax, and names its line', () => {
         for (const written of ['$(openssl rand -hex 32)', '"$(cat /etc/hunter2)"', '`cat hunter2`', '${hunter2}']) {
             const { status, stderr } = check(`JWT_ENABLED=true\nJWT_SECRET=${written}`);
-            assert.equal(status, 0);
-            assert.match(stderr, /line 2: JWT_SECRET is taken literally/);
-            assert.doesNotMatch(stderr, /hunter2|openssl/);
+            assert.equal(status, 1);
+            assert.match(stderr, /line 2: JWT_SECRET is taken literally[^]*JWT_SECRET is shell syntax/);
+            assert.doesNotMatch(stderr, /hunter2/);
         }
     });
 
@@ -139,7 +139,7 @@ describe('a secret file', () => {
             [`$(echo ${SECRET})`, 'shell syntax'], [`JWT_SECRET=${SECRET}`, "the setting's name"],
         ]) {
             const { status, stderr } = checkWith(content);
-            assert.equal(status, 0);
+            assert.equal(status, named === 'shell syntax' ? 1 : 0);
             assert.match(stderr, new RegExp(`^warning: JWT_SECRET_FILE: .* has ${named}`));
             assert.doesNotMatch(stderr, /hunter2/);
         }

@@ -19,7 +19,7 @@ const pairs = {
 };
 const pem = pairs.rsa.publicKey.export({ type: 'spki', format: 'pem' });
 const jwk = (kid, extra) => ({ ...pairs[kid].publicKey.export({ format: 'jwk' }), kid, ...extra });
-const token = (alg, kid, key = pairs[kid].privateKey) => sign({ groups: ['viewers'] }, { alg, kid }, key);
+const token = (alg, kid, key = pairs[kid].privateKey) => sign({ groups: ['viewers'], aud: 'queen' }, { alg, kid }, key);
 
 let instance, queen, serve, downloads = 0;
 const provider = http.createServer((request, response) => {
@@ -49,7 +49,7 @@ before(async () => {
     instance = await startInstance({
         workers: 1,
         env: {
-            JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_ROLES_ARRAY_CLAIM: 'groups', JWT_ROLE_READ_ONLY: 'viewers',
+            JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_ROLES_ARRAY_CLAIM: 'groups', JWT_ROLE_READ_ONLY: 'viewers', JWT_AUDIENCE: 'queen',
             JWT_JWKS_URL: `http://127.0.0.1:${provider.address().port}/keys`, JWT_JWKS_TIMEOUT_MS: '60000', no_proxy: '127.0.0.1',
         },
         up: false,
@@ -141,7 +141,7 @@ test('Ed25519 is another name for EdDSA, in a token, a key and JWT_ALGORITHM', a
     for (const setting of ['EdDSA', 'Ed25519']) {
         await reload(instance, { JWT_ALGORITHM: setting });
         for (const [alg, kid] of [['Ed25519', 'ed'], ['Ed25519', 'next'], ['EdDSA', 'ed']]) {
-            const text = `${encode({ alg, kid })}.${encode({ groups: ['viewers'] })}`;
+            const text = `${encode({ alg, kid })}.${encode({ groups: ['viewers'], aud: 'queen' })}`;
             assert.equal(await verdict(`${text}.${signBytes(null, Buffer.from(text), pairs[kid].privateKey).toString('base64url')}`), 'accepted', `${setting} ${alg} ${kid}`);
         }
     }

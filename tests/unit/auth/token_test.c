@@ -27,7 +27,7 @@ static int set_up(void **)
 #define SECRET(field, name, dflt, ...) .field = (dflt),
 #include "base/settings.def"
     };
-    settings.jwt_secret = "a secret for tests";
+    settings.jwt_secret = "a secret for tests, which is long enough";
     return key_set_load(&keys, &settings, NULL) ? 0 : -1;
 }
 
@@ -134,15 +134,14 @@ static void refuses_an_unreadable_tenant(void **)
 static void decides_who_is_an_operator(void **)
 {
     settings.jwt_tenant_claim = "m.t";
-    expect_roles("'role':'admin'", OPERATOR);
-    expect_roles("'role':'admin','m':{}", ROLE_ADMIN);
+    expect_roles("'role':'admin'", ROLE_ADMIN);
     expect_roles("'role':'admin','m':{'t':'a'}", ROLE_ADMIN);
     expect_roles("'role':'operator','roles':['',null]", 0);
     settings.jwt_role_operator = "operator";
     expect_roles("'role':'admin'", ROLE_ADMIN);
     expect_roles("'role':'operator'", OPERATOR);
     expect_roles("'role':'operator','m':{}", OPERATOR);
-    expect_roles("'role':'operator','m':{'t':'a'}", ROLE_ADMIN);
+    expect_roles("'role':'operator','m':{'t':'a'}", 0);
     expect("'role':'operator','m':{'t':null}", TOKEN_BAD_TENANT);
     settings.jwt_tenant_claim = "";
     expect_roles("'role':'admin'", ROLE_ADMIN);
@@ -163,13 +162,13 @@ static void derives_tenant_ids(void **)
 
 static void never_takes_unreadable_queues_for_all(void **)
 {
-    expect("'m':{'queues':['a']}", TOKEN_VALID); /* the setting has its default */
+    expect("'m':{'queues':['a']}", TOKEN_MISPLACED_QUEUES);
     expect("'limits':{'queues':10},'resource_access':{'queues':{'roles':[]}}", TOKEN_VALID);
     assert_false(token.caller.confined);
     settings.jwt_queues_claim = "m.q";
     expect("'m':{'q':['a','b*']},'queues':7", TOKEN_VALID);
     assert_true(token.caller.confined && token.caller.queue_count == 2);
-    expect("'m':{}", TOKEN_VALID);
+    expect("'m':{},'other':{'queues':['a']}", TOKEN_VALID);
     assert_false(token.caller.confined);
     expect("'m':{'q':null}", TOKEN_BAD_QUEUES);
     expect("'m':{'q':'a'}", TOKEN_BAD_QUEUES);
@@ -211,6 +210,7 @@ static void accepts_several_names_for_a_role(void **)
 
 static void takes_the_client_id_only_without_an_audience(void **)
 {
+    expect("'aud':'other'", TOKEN_UNEXPECTED_AUDIENCE);
     settings.jwt_audience = "one,two";
     expect("'aud':['x','two']", TOKEN_VALID);
     expect("'client_id':'one'", TOKEN_VALID);
