@@ -32,6 +32,8 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "HTTP_AUTHORIZATION", &head->authorization) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_TASK", &head->task) ||
             HEAD_TAKE(*params, "HTTP_PREFER", &head->prefer) ||
+            HEAD_TAKE(*params, "HTTP_X_QUEEN_TENANT", &head->tenant) ||
+            HEAD_TAKE(*params, "HTTP_X_QUEEN_SCOPE", &head->scope) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_INCLUDES", &includes) ||
             HEAD_TAKE(*params, "HTTP_QUEEN_BALANCER", &balancer) ||
             HEAD_TAKE(*params, "QUEEN_USER", &head->user) ||

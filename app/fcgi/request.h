@@ -16,6 +16,7 @@ struct request_head {
     struct slice authorization; /* header value or empty */
     struct slice task;          /* value of the header Queen-Task, or empty */
     struct slice prefer;        /* value of the header Prefer, or empty */
+    struct slice tenant, scope; /* values of X-Queen-Tenant and X-Queen-Scope, or empty */
     struct slice id;            /* X-Request-Id: the caller's if it is usable, else generated */
     struct slice address;       /* of the client, as nginx reports it; may be empty */
     struct slice user, role;    /* QUEEN_USER and QUEEN_ROLE; p is NULL unless nginx passes them */

@@ -368,8 +368,8 @@ static const struct route routes[] = {
      .reach = BY_QUEUE},
     {"GET", "api/v1/system/shared-state", ACCESS_ADMIN, WORK_WATCH, shared_state_handle,
      .reach = ALL_TENANTS},
-    {"GET", "metrics", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_json, .reach = ALL_TENANTS},
-    {"GET", "metrics/prometheus", ACCESS_PUBLIC, WORK_WATCH, metrics_handle_prometheus,
+    {"GET", "metrics", ACCESS_READ, WORK_WATCH, metrics_handle_json, .reach = ALL_TENANTS},
+    {"GET", "metrics/prometheus", ACCESS_READ, WORK_WATCH, metrics_handle_prometheus,
      .reach = ALL_TENANTS},
 };
 
@@ -521,6 +521,8 @@ void routes_screen(struct worker *w, struct request *r)
     const struct route *route = match->route;
     if (route != NULL && route->path != NULL)
         request_set_route(r, (struct request_route){route->method, route->path, &route->labels});
+    if (!cors_admit(&w->settings, r, route != NULL && (route->flags & ROUTE_NO_HEAD)))
+        return;
     enum access access = route != NULL ? route->access : ACCESS_READ_WRITE;
     if (sign_on_is_present(request_head(r)) && !sign_on_screen(&w->settings, r, access))
         return;

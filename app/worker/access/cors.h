@@ -1,4 +1,5 @@
-/* Cross-origin requests from browsers, for the origins in QUEEN_CORS_ORIGINS. */
+/* Requests from the pages of other origins: served if QUEEN_CORS_ORIGINS lists them, and otherwise
+ * refused. A browser sends them from its user's address, with the user's cookies and password. */
 #ifndef WORKER_CORS_H
 #define WORKER_CORS_H
 
@@ -7,5 +8,9 @@
 /* Adds the CORS headers to the request's answer. Returns true if the request was a preflight of a
  * listed origin, which is answered here: browsers send it without a token. */
 [[nodiscard]] bool cors_screen(const struct settings *settings, struct request *r);
+
+/* False: the request comes from a page of an unlisted origin, has no token, and was refused.
+ * get_changes says that its route is a GET with an effect, as a pop is. */
+[[nodiscard]] bool cors_admit(const struct settings *settings, struct request *r, bool get_changes);
 
 #endif

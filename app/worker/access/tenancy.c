@@ -21,28 +21,22 @@ static bool tenancy_is_on(const struct route_call *c)
     return c->w->settings.tenancy_header || tenancy_by_claim(c);
 }
 
-static bool tenancy_read_header(const struct route_call *c, struct slice header,
-                                struct uuid *tenant)
-{
-    return header.n == 0 || uuid_read(header, tenant) ||
-           tenancy_refuse(c, 400, "invalid x-queen-tenant header (must be a UUID)");
-}
-
 static const char *tenancy_operator_needed(const struct route_call *c)
 {
     const struct settings *settings = &c->w->settings;
     if (!sign_on_allows(c->r, ACCESS_OPERATOR))
         return "needs the role operator in QUEEN_ROLE from nginx";
-    if (!settings->jwt_enabled || *settings->jwt_role_operator == '\0')
+    if (!settings->jwt_enabled)
         return "needs an admin";
+    if (*settings->jwt_role_operator == '\0')
+        return "needs a role that JWT_ROLE_OPERATOR names";
     return roles_needed(settings, ACCESS_OPERATOR, request_arena(c->r));
 }
 
 static void tenancy_refuse_claim(const struct route_call *c)
 {
     const struct settings *settings = &c->w->settings;
-    bool has_operator_role = *settings->jwt_role_operator != '\0' || request_head(c->r)->role.n > 0;
-    bool operator_would_do = c->caller->tenant.n == 0 && has_operator_role;
+    bool operator_would_do = c->caller->tenant.n == 0;
     request_answer_error(c->r, 403, "a token whose %s claim is %s is required%s%s",
                          settings->jwt_tenant_claim,
                          settings->jwt_tenant_from_name ? "set" : "a UUID",
@@ -50,8 +44,8 @@ static void tenancy_refuse_claim(const struct route_call *c)
                          operator_would_do ? tenancy_operator_needed(c) : "");
 }
 
-/* named: the header has set *tenant. Only an operator's token may lack the claim. */
-static bool tenancy_read_claim(const struct route_call *c, bool named, struct uuid *tenant)
+/* *tenant is the header's, if there is one. Only an operator's token may lack the claim. */
+static bool tenancy_read_claim(const struct route_call *c, struct uuid *tenant)
 {
     struct uuid claimed;
     if (caller_may(c->caller, ACCESS_OPERATOR))
@@ -60,7 +54,7 @@ static bool tenancy_read_claim(const struct route_call *c, bool named, struct uu
         tenancy_refuse_claim(c);
         return false;
     }
-    if (named && !uuid_equal(&claimed, tenant))
+    if (request_head(c->r)->tenant.n > 0 && !uuid_equal(&claimed, tenant))
         return tenancy_refuse(c, 403, "x-queen-tenant differs from the token's tenant");
     *tenant = claimed;
     return true;
@@ -78,7 +72,7 @@ struct uuid tenancy_tenant(const struct route_call *c)
     if (!tenancy_is_on(c))
         return scope_default_tenant;
     if (named.n == 0 && (!tenancy_by_claim(c) || caller_may(c->caller, ACCESS_OPERATOR)))
-        named = request_header(c->r, "X-Queen-Tenant");
+        named = request_head(c->r)->tenant;
     return uuid_read(named, &tenant) ? tenant : scope_default_tenant;
 }
 
@@ -88,17 +82,31 @@ bool tenancy_sees_hosts(const struct route_call *c)
     return !c->caller->confined && (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
 }
 
+/* The sender of these headers relies on a confinement, so they are obeyed or refused. */
+static bool tenancy_read_headers(const struct route_call *c, struct uuid *tenant)
+{
+    const struct request_head *head = request_head(c->r);
+    if (head->scope.n > 0)
+        return tenancy_refuse(c, 403,
+                              "x-queen-scope is not supported, and would confine nothing; use a "
+                              "token with a queues claim");
+    if (head->tenant.n == 0)
+        return true;
+    if (!uuid_read(head->tenant, tenant))
+        return tenancy_refuse(c, 400, "invalid x-queen-tenant header (must be a UUID)");
+    return tenancy_is_on(c) || uuid_equal(tenant, &scope_default_tenant) ||
+           tenancy_refuse(c, 403,
+                          "x-queen-tenant names a tenant, but tenants are off; omit it, or set "
+                          "JWT_TENANT_CLAIM or QUEEN_TENANCY_HEADER");
+}
+
 bool tenancy_admit(const struct route_call *c, enum reach reach)
 {
     const struct caller *caller = c->caller;
-    bool on = tenancy_is_on(c);
-    if (!on && !caller->confined)
-        return true;
     struct uuid tenant = scope_default_tenant;
-    struct slice header = on ? request_header(c->r, "X-Queen-Tenant") : (struct slice){0};
-    if (!tenancy_read_header(c, header, &tenant))
+    if (!tenancy_read_headers(c, &tenant))
         return false;
-    if (reach == NO_DATA)
+    if (reach == NO_DATA || (!tenancy_is_on(c) && !caller->confined))
         return true;
     if (caller->confined && reach != BY_QUEUE)
         return tenancy_refuse(c, 403, "this route is not available to a token with a queues claim");
@@ -109,7 +117,7 @@ bool tenancy_admit(const struct route_call *c, enum reach reach)
                              tenancy_operator_needed(c));
         return false;
     }
-    if (tenancy_by_claim(c) && !tenancy_read_claim(c, header.n > 0, &tenant))
+    if (tenancy_by_claim(c) && !tenancy_read_claim(c, &tenant))
         return false;
     scope_attach(c->r, &tenant, caller);
     return true;
@@ -126,7 +134,8 @@ void tenancy_handle_whoami(const struct route_call *c)
 {
     const struct caller *caller = c->caller;
     struct slice subject = sign_on_subject(c->r);
-    bool on = tenancy_is_on(c), claimed = caller->tenant.n > 0;
+    bool on = tenancy_is_on(c);
+    enum access chooser = tenancy_by_claim(c) ? ACCESS_OPERATOR : ACCESS_ADMIN;
     struct uuid tenant = tenancy_tenant(c);
     char tenant_text[UUID_TEXT_SIZE + 1] = {0};
     uuid_format(&tenant, tenant_text);
@@ -138,8 +147,7 @@ void tenancy_handle_whoami(const struct route_call *c)
                   subject.n > 0 ? json_object_new_string_len(subject.p, (int)subject.n) : NULL);
     json_tree_add_text(answer, "role", tenancy_role_name(caller));
     json_tree_add_text(answer, "tenant", on ? tenant_text : NULL);
-    json_tree_add_bool(answer, "mayChooseTenant",
-                       on && !claimed && caller_may(caller, ACCESS_ADMIN));
+    json_tree_add_bool(answer, "mayChooseTenant", on && caller_may(caller, chooser));
     json_tree_add_bool(answer, "confined", caller->confined);
     json_tree_add_bool(answer, "operator", tenancy_sees_hosts(c));
     request_answer_json(c->r, 200, answer);

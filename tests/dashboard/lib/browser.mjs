@@ -7,13 +7,13 @@ import { chromium } from 'playwright-core';
 /* Fewer processes, and no optimizing compiler, which costs a short run more CPU time than it saves. */
 const THRIFTY = ['--in-process-gpu', '--enable-features=NetworkServiceInProcess2', '--js-flags=--max-opt=1'];
 
-export function launch() {
+export function launch(args = []) {
     v8.setFlagsFromString('--no-turbofan'); // the same for Playwright
     // The shell has the same engine without the browser around it, and takes half the CPU time.
     const executablePath = process.env.QUEEN_TEST_CHROMIUM || execSync('command -v chromium-headless-shell || command -v chromium', { encoding: 'utf8' }).trim();
     return chromium.launch({
         executablePath,
-        args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync', ...THRIFTY],
+        args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync', ...THRIFTY, ...args],
     });
 }
 

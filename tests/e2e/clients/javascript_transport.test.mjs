@@ -1,6 +1,5 @@
 // The transport of the JavaScript client: undici's view of 204, kept connections, repeats after 5xx.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { rawConnect } from '../../lib/raw_socket.mjs';
 import { sleep, unique, useQueen } from '../../lib/queen.mjs';
@@ -56,7 +55,7 @@ describe('transport of the JavaScript client', () => {
     it('headers that belong to balancers, other clusters and other products change nothing', async () => {
         const odd = new JsClient(c.instance.url, {
             headers: {
-                'x-queen-affinity': 'a', 'x-affinity-key': 'q:p:g', 'x-queen-act-cluster': 'other', 'x-queen-tenant': randomUUID(), 'x-queen-eph-fwd': '1',
+                'x-queen-affinity': 'a', 'x-affinity-key': 'q:p:g', 'x-queen-act-cluster': 'other', 'x-queen-eph-fwd': '1',
                 Authorization: 'Bearer not-checked', 'x-forwarded-for': '10.0.0.1', Cookie: 'route=server2',
             },
         });
