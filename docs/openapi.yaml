@@ -5193,7 +5193,7 @@ paths:
         |---|---|
         | `database` | `connected`, or `disconnected` without an answer in 2 s. The check uses any idle connection, so a slow call does not delay it. |
         | `schema` | `ready`; `missing` or `outdated` (run `queenctl migrate`); `forbidden` (run `queenctl grant`); `unknown` while disconnected |
-        | `tokenKeys` | Only with `JWT_ENABLED`: `ready`, or `missing` while the worker has no key to verify tokens. `missing` gives 503 until the key set arrives. |
+        | `tokenKeys` | Only with tokens on: `ready`, or `missing` while the worker has no key to verify tokens. `missing` gives 503 until the key set arrives. |
         | `connections` | Only while a pool cannot connect: `exhausted` if PostgreSQL has none left, otherwise `failing`. Pools keep trying, so the host recovers without traffic. |
         | `workers`, `flusher`, `keeper` | `running`, `stalled` (no heartbeat for 3 s) or `stopped`. `workers` is `stalled` if one of them is. They do not affect the status code. |
         | `draining` | Only after `queen drain`: `true`, which gives 503. |
@@ -5283,7 +5283,7 @@ paths:
       summary: Show the figures of this host
       description: The clients call it `admin.metrics()`.
       tags: [Status]
-      x-access: public
+      x-access: read
       responses:
         '200':
           description: OK
@@ -5329,7 +5329,7 @@ paths:
       operationId: getPrometheusMetrics
       summary: Export metrics for Prometheus
       tags: [Status]
-      x-access: public
+      x-access: read
       responses:
         '200':
           description: OK

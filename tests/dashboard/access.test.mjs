@@ -23,11 +23,11 @@ describe('dashboard access', () => {
     const menu = () => page.locator('#pages a').allInnerTexts();
     const actions = () => page.locator('main button:not(.preview):visible', { hasNotText: 'Update now' }).allInnerTexts();
 
-    async function signIn(claims) {
+    async function signIn(claims, shown = claims.role) {
         if (await page.getByText('Sign out').count() > 0) await ui.press('Sign out');
         await ui.type('Token', await sign(claims));
         await ui.press('Sign in');
-        await ui.sees(claims.role, ui.figure('Role'));
+        await ui.sees(shown, ui.figure('Role'));
     }
 
     async function queues() {
@@ -108,7 +108,7 @@ describe('dashboard access', () => {
     });
 
     it('lets the operator see the system and switch tenants', async () => {
-        await signIn({ role: 'admin' });
+        await signIn({ role: 'operator' }, 'admin');
         assert.deepEqual(await queues(), []);
         assert.ok((await menu()).includes('System'));
         await ui.press('Switch tenant');

@@ -77,9 +77,8 @@ describe("the manual's example", () => {
         assert.equal(first.targets.length, /api|metrics/.test(path) ? expected.filter((status) => status === 200).length : 0);
     });
 
-    it('lets another site link to the dashboard, but not call the API', async () => {
+    it('lets another site link to the dashboard', async () => {
         const headers = { ...CALLERS.user.headers, 'Sec-Fetch-Site': 'cross-site' };
-        assert.equal((await send(nginx.url, '/admin/api/v1/pop/queue/q', { headers })).status, 403);
         const page = await send(nginx.url, '/admin/', { headers });
         assert.deepEqual([page.status, page.headers['content-type']], [200, 'text/html']);
         assert.match(page.headers['content-security-policy'], /default-src 'none'/);

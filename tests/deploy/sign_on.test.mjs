@@ -74,6 +74,12 @@ describe('without tokens', () => {
         assert.equal(await rights((path, headers, options) => api(path, headers, { ...options, localAddress: '127.0.0.2' })), '');
     });
 
+    it("the manual's first server does not answer to a stranger's name", async (t) => {
+        const url = await c.serve(t, example('/mq/'));
+        const status = async (Host) => (await send(url, '/mq/api/v1/resources/queues', { headers: { Host } })).status;
+        assert.deepEqual([await status('localhost:8090'), await status('page.example:8090'), await status('localhost.page.example')], [200, 421, 421]);
+    });
+
     it("the manual's first dashboard sends a stranger to the server's login page", async (t) => {
         const url = await c.serve(t, example('/mq/').replace('location', () => `
             auth_request /sso;
@@ -95,7 +101,7 @@ describe('without tokens', () => {
     it("the manual's password file gives each user a role", async (t) => {
         const url = await c.serve(t, example('auth_basic')), api = apiOf(url, '/admin');
         assert.equal(await rights(api, basic('alice')), 'rwca');
-        assert.equal(await rights(api, basic('bob')), 'r');
+        for (const user of ['bob', 'Alice']) assert.equal(await rights(api, basic(user)), 'r', user);
         assert.equal(await rights(api, basic('alice', 'wrong')), '');
         assert.equal(await rights(api, { ...basic('alice'), 'Sec-Fetch-Site': 'cross-site' }), '');
         assert.equal(await rights(api, { ...basic('bob'), 'Queen-Role': 'admin', QUEEN_ROLE: 'admin' }), 'r');
@@ -113,9 +119,13 @@ describe('without tokens', () => {
     it("the manual's sign-on proxy gives each group a role", async (t) => {
         const api = apiOf(await c.serve(t, example('auth_request')), '/admin');
         const member = (groups) => ({ Cookie: `user=carol@example.com; groups=${groups}`, 'X-Auth-Request-Groups': 'queen-admins', 'X-Auth-Request-Email': 'forged' });
-        for (const [groups, expected] of [['support,queen-admins', 'rwca'], ['staff,support', 'r'], ['no-queen-admins', ''], ['', '']]) {
+        for (const [groups, expected] of [
+            ['support,queen-admins', 'rwca'], ['support, queen-admins', 'rwca'], ['staff,support', 'r'], ['staff, support, sales', 'r'],
+            ['no-queen-admins', ''], ['former queen-admins', ''], ['Queen-Admins', ''], ['', ''],
+        ]) {
             assert.equal(await rights(api, member(groups)), expected, groups);
         }
+        assert.equal(await rights(api, { ...member('queen-admins'), 'Sec-Fetch-Site': 'same-site' }), '');
         await api('push', member('queen-admins'), PUSH('by-proxy'));
         assert.equal((await c.auditOf(await api('resources/queues/by-proxy', member('queen-admins'), DELETE))).subject, 'carol@example.com');
     });
@@ -203,7 +213,7 @@ describe('with tokens, and tenants from a header', () => {
         for (const headers of [as('operator'), as('operator', basic('alice'))]) {
             assert.equal(await rights(c.both, headers), '');
             assert.match((await c.both('whoami', headers)).json.detail, /JWT_ACCEPT_SIGN_ON/);
-            assert.equal((await send(c.nginx.url, '/both/metrics', { headers })).status, 403);
+            assert.equal((await send(c.nginx.url, '/both/metrics', { headers })).status, 401);
         }
     });
 
@@ -214,10 +224,10 @@ describe('with tokens, and tenants from a header', () => {
     });
 
     it('makes an operator only if both do', async () => {
-        const admin = await token({ role: 'admin' });
-        assert.equal((await c.both('status', as('operator', admin))).status, 200);
-        assert.match((await c.both('status', as('admin', admin))).json.error, /needs the role operator in QUEEN_ROLE/);
-        assert.equal((await c.both('status', as('operator', await token({ role: 'read-write' })))).status, 403);
+        const operator = await token({ role: 'operator' });
+        assert.equal((await c.both('status', as('operator', operator))).status, 200);
+        assert.match((await c.both('status', as('admin', operator))).json.error, /needs the role operator in QUEEN_ROLE/);
+        assert.equal((await c.both('status', as('operator', await token({ role: 'admin' })))).status, 403);
     });
 
     it('logs both the user and the token', async () => {

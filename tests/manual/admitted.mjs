@@ -10,4 +10,16 @@
 
 /** @type {Entry[]} */
 export const ADMITTED = [
+    {
+        file: 'tests/e2e/core/identity.test.mjs',
+        test: 'Supabase',
+        error: /Insufficient permissions/,
+        changelog: "The operator's role grants nothing in a token that has a tenant",
+    },
+    {
+        file: 'tests/e2e/core/identity.test.mjs',
+        test: 'queenctl check passes each recipe, and reports what is unsafe or unreadable',
+        error: /JWT_JWKS_URL needs JWT_AUDIENCE/,
+        changelog: '`JWT_JWKS_URL` needs `JWT_AUDIENCE`',
+    },
 ];

@@ -11,7 +11,7 @@ export const MARKUP_USER = '<img src=x>"é\\';
 
 const dir = useIncludes();
 const hash = createHash('sha1').update(PASSWORD).digest('base64');
-fs.writeFileSync(`${dir}/queen.htpasswd`, ['alice', 'bob', MARKUP_USER].map((user) => `${user}:{SHA}${hash}\n`).join(''));
+fs.writeFileSync(`${dir}/queen.htpasswd`, ['alice', 'Alice', 'bob', MARKUP_USER].map((user) => `${user}:{SHA}${hash}\n`).join(''));
 
 export const basic = (user, password = PASSWORD) => ({ Authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` });
 export const include = (name) => `include ${dir}/nginx/location/${name}.conf; fastcgi_pass queen_workers;`;

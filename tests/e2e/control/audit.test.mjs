@@ -167,7 +167,7 @@ describe('the audit log', () => {
     }
 
     for (const [route, [body, fields]] of Object.entries(switches)) {
-        it(`records ${route}`, async () => assertAudited(await admin({}), route, `/${route.split(' ')[1]}`, body, fields));
+        it(`records ${route}`, async () => assertAudited(await admin({ role: 'operator' }), route, `/${route.split(' ')[1]}`, body, fields));
     }
 
     it('records the deletes, cancels and positions of a transaction, unless it consumes or rolls back', async () => {

@@ -20,7 +20,7 @@ after(() => fs.rmSync(secretFile));
 const context = useQueen({
     workers: 1,
     env: {
-        JWT_ENABLED: 'true', JWT_SECRET_FILE: secretFile, JWT_ISSUER: 'issuer', JWT_AUDIENCE: 'queen',
+        JWT_SECRET_FILE: secretFile, JWT_ISSUER: 'issuer', JWT_AUDIENCE: 'queen',
         JWT_SKIP_PATHS: '/api/v1/kv/open/, /api/v1/kv/one/key,/', QUEEN_CORS_ORIGINS: `https://other.example, ${ORIGIN}`,
         QUEEN_WORKER_MEMORY_MB: '64', QUEEN_ADMIT_HOLD_MS: '100',
     },
@@ -49,7 +49,7 @@ const routes = [...source.matchAll(/\{"([A-Z]+)",\s*"([^"]*)",\s*ACCESS_(\w+),([
 
 /* The rules of docs/security.md, stated apart from the route table. The first match decides. */
 const RULES = [
-    [/^GET \/(health|metrics|auth)\b/, 'PUBLIC'],
+    [/^GET \/health$/, 'PUBLIC'],
     [/ \/api\/v1\/(system|stats)\//, 'ADMIN'],
     [/^DELETE \/api\/v1\/(consumer-groups|resources|queues|dlq$)/, 'ADMIN'],
     [/\/(end-lease|erase|truncate)$/, 'ADMIN'],
@@ -218,7 +218,7 @@ test('CORS answers listed origins only', async () => {
     assert.deepEqual(summary(allowed), [204, ORIGIN, 'Origin']);
     assert.match(allowed.headers['access-control-allow-headers'], /Authorization/);
     assert.match(allowed.headers['access-control-allow-headers'], /\*/, 'covers If-Match');
-    assert.deepEqual(summary(await preflight(`${ORIGIN}.example`)), [401, undefined, 'Origin']);
+    assert.deepEqual(summary(await preflight(`${ORIGIN}.example`)), [403, undefined, 'Origin']);
     assert.deepEqual(summary(await context.queen.get('/status', { headers: { Origin: ORIGIN } })), [401, ORIGIN, 'Origin']);
 });
 
@@ -231,6 +231,16 @@ test('bad key material is named at start', () => {
         [{ JWT_ALGORITHM: 'none' }, /JWT_ALGORITHM="none" is not one of/],
         [{ JWT_ALGORITHM: 'EdDSA', JWT_SECRET: SECRET }, /needs JWT_PUBLIC_KEY or JWT_JWKS_URL/],
         [{ JWT_ALGORITHM: 'auto', JWT_JWKS_URL: 'keys.json' }, /JWT_JWKS_URL must begin/],
+        [{ JWT_JWKS_URL: 'https://login.example/keys', JWT_AUDIENCE: 'queen' }, /HS256 takes only JWT_SECRET.*set it to the alg/],
+        [{ JWT_ALGORITHM: 'RS256', JWT_JWKS_URL: 'https://login.example/keys' }, /JWT_JWKS_URL needs JWT_AUDIENCE.*Set it to the aud/],
+        [{ JWT_SECRET: 'x'.repeat(31) }, /JWT_SECRET has fewer than 32 bytes.*openssl rand -hex 32/],
+        [{ JWT_SECRET: '$(openssl rand -hex 32)' }, /JWT_SECRET is shell syntax/],
+        [{ JWT_SECRET: '$(head -c 32 /dev/urandom | base64 -w 0)' }, /JWT_SECRET is shell syntax/],
+        [{ JWT_SECRET: '$THE_SECRET_OF_THE_PRODUCTION_BROKER' }, /JWT_SECRET is shell syntax/],
+        [{ JWT_SECRET: '# put the output of openssl rand -hex 32 here' }, /JWT_SECRET is a comment/],
+        [{ JWT_SECRET: '/run/secrets/a-secret-with-a-long-name' }, /JWT_SECRET is a file's name/],
+        [{ JWT_SECRET: SECRET, JWT_OLD_SECRETS: `${SECRET},short` }, /an entry of JWT_OLD_SECRETS has fewer than 32 bytes/],
+        [{ JWT_OLD_SECRETS: SECRET, JWT_ENABLED: '' }, /JWT_OLD_SECRETS needs JWT_SECRET/],
         [{ JWT_SECRET: pem(weak.publicKey) }, /JWT_SECRET holds a PEM key/],
         [{ JWT_SECRET_FILE: `${secretFile}.missing` }, /JWT_SECRET_FILE.*No such file/],
         [{ JWT_SECRET_FILE: '/dev/null' }, /JWT_SECRET_FILE.*1 to 65536 bytes/],

@@ -122,7 +122,7 @@ describe('identity providers', () => {
             assertError(await get(target, user({ queen_role: 'admin' })), 403, /needs the role operator/);
             assert.equal((await get(target, user({ queen_role: 'operator' }))).status, 200);
         }
-        assertError(await get('status', user({ queen_role: 'operator', tenant_id })), 403, /without a tenant/);
+        assertError(await get('status', user({ queen_role: 'operator', tenant_id })), 403, /Insufficient/);
     });
 
     it('Entra', async () => {
@@ -154,6 +154,12 @@ describe('identity providers', () => {
         const { headers } = bearer(await token({ permissions: ['queen:operate'] }));
         const listing = await queen.get('/api/v1/resources/queues', { headers: { ...headers, 'X-Queen-Tenant': id } });
         assert.deepEqual(listing.json.queues.map(({ name }) => name), [queue]);
+    });
+
+    it('where the roles are renamed, only a named role is an operator', async () => {
+        await apply({ ...local('Auth0'), JWT_ROLE_OPERATOR: '' });
+        const token = issuer({ iss: 'https://shop.eu.auth0.com/', aud: 'https://queen.example.com' });
+        assertError(await get('resources/queues', token({ permissions: ['queen:admin', 'operator'] })), 403, /org_id claim.*JWT_ROLE_OPERATOR/);
     });
 
     it('Kubernetes service accounts', async () => {
@@ -197,9 +203,7 @@ describe('identity providers', () => {
         const headings = [...readPage(PAGE).matchAll(/^## (.*)$/gm)].map(([, heading]) => heading).slice(0, -1);
         assert.equal(blocksOf(PAGE).length, 6);
         for (const heading of headings) assert.doesNotMatch(await check(local(heading)), /JWT/, heading);
-        assert.match(await check({ ...local('Entra'), JWT_AUDIENCE: '' }), /warning.*without JWT_AUDIENCE/);
-        assert.match(await check({ ...local('Auth0'), JWT_ROLE_OPERATOR: '' }), /warning.*without JWT_ROLE_OPERATOR/);
-        assert.match(await check({ ...local('Entra'), QUEEN_TENANCY_HEADER: true }), /warning.*without JWT_ROLE_OPERATOR/);
+        await assert.rejects(check({ ...local('Entra'), JWT_AUDIENCE: '' }), /JWT_JWKS_URL needs JWT_AUDIENCE/);
         assert.match(await check({ ...local('Entra'), JWT_JWKS_CA_FILE: file('ca.crt') }), /warning.*JWT_JWKS_CA_FILE has no effect/);
         for (const [JWT_JWKS_CA_FILE, error] of [['ca.crt', /absolute path/], [file('missing'), /No such file/], [instance.env.QUEEN_CONFIG, /no PEM certificate/]]) {
             await assert.rejects(check({ ...local('Kubernetes service accounts'), JWT_JWKS_CA_FILE }), error);

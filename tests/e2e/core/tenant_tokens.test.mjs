@@ -156,23 +156,30 @@ describe('the tenant claim', () => {
         assert.equal((await letters({ org }, header)).json.messages[0].id, own.letterId);
     });
 
-    it('may be missing only from the token of an admin', async () => {
-        assertError(await letters({ role: 'read-write' }, header), 403, /org claim/);
+    it('may be missing only from the token of an operator', async () => {
+        for (const role of ['read-write', 'admin']) {
+            for (const headers of [header, {}]) assertError(await letters({ role }, headers), 403, /org claim.*needs the role operator/);
+        }
         for (const bad of ['acme', '', 7, [org]]) assert.ok([401, 403].includes((await letters({ org: bad }, header)).status), `org: ${bad}`);
-        assert.equal((await letters({}, header)).json.messages[0].id, own.letterId);
+        assert.equal((await letters({ role: 'operator' }, header)).json.messages[0].id, own.letterId);
     });
 
-    it('makes no operator of an admin when it is unreadable or nested', async () => {
+    it("gives a tenant's own role of that name no rights", async () => {
+        assertError(await letters({ role: 'operator', org }), 403, /Insufficient/);
+    });
+
+    it('makes no operator when it is unreadable or nested', async () => {
         for (const claims of [{ org: null }, { org: { id: org } }, { app_metadata: { org } }]) {
+            claims.role = 'operator';
             assertError(await letters(claims, header), 401, /the tenant/);
             assertError(await (await holder(c, claims)).send('GET', '/api/v1/status'), 401, /the tenant/);
         }
     });
 
-    it('keeps figures that span tenants for admins without a tenant', async () => {
-        const [operator, reader] = [await holder(c, {}), await holder(c, { role: 'read-only' })];
+    it('keeps figures that span tenants for operators', async () => {
+        const [operator, admin, reader] = await Promise.all(['operator', 'admin', 'read-only'].map((role) => holder(c, { role })));
         for (const route of spanning) {
-            for (const who of [own, reader, caller(c.queen, {})]) assert.ok([401, 403].includes((await sendTo(who, route)).status), route);
+            for (const who of [own, admin, reader, caller(c.queen, {})]) assert.ok([401, 403].includes((await sendTo(who, route)).status), route);
             if (onlyReads(route)) assert.equal((await sendTo(operator, route)).status, 200, route);
         }
         assert.equal((await sendTo(caller(c.queen, {}), 'GET health')).status, 200);

@@ -168,7 +168,7 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
         QUEEN_DLQ_RETENTION_DAYS: '7', QUEEN_TRACE_RETENTION_DAYS: '2', RETENTION_INTERVAL: '200', DEFAULT_SUBSCRIPTION_MODE: 'new',
     } });
     const ctl = async (args, options) => finish(c, args, { env: { QUEENCTL_TOKEN: await sign({ role: 'admin' }) }, ...options });
-    const admin = async () => bearer(await sign({ role: 'admin' }));
+    const admin = async () => bearer(await sign({ role: 'operator' }));
     const post = async (route, body) => assert.ok((await c.queen.post(`/api/v1/${route}`, body, await admin())).status < 300, route);
 
     it('gives exit code 4 without a sufficient token', async () => {

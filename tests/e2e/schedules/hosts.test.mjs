@@ -43,7 +43,7 @@ describe('schedules on two hosts', () => {
             QUEEN_ENCRYPTION_KEY: KEY, QUEEN_ENCRYPTION_OLD_KEYS: OLD_KEY, QUEEN_LOG_FORMAT: 'json',
             JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant',
         } }));
-        admin = bearer(await sign({ role: 'admin', sub: 'root' }));
+        admin = bearer(await sign({ role: 'operator', sub: 'root' }));
     });
 
     const sql = (text) => c.instance.psql(text);

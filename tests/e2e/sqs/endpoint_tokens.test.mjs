@@ -54,7 +54,7 @@ for (const encoding of ['json', 'query']) {
             assert.deepEqual(await send({ tenant: undefined }), [403, 'AccessDenied']);
             assert.deepEqual(await send({}, { headers: { 'X-Queen-Tenant': randomUUID() } }), [403, 'AccessDenied']);
             assert.match((await send({ tenant: randomUUID() })).join(), /^400,.*(QueueDoesNotExist|NonExistentQueue)$/);
-            assert.deepEqual(await send({ role: 'admin', tenant: undefined }, { headers: { 'X-Queen-Tenant': tenant } }), [200, undefined]);
+            assert.deepEqual(await send({ role: 'operator', tenant: undefined }, { headers: { 'X-Queen-Tenant': tenant } }), [200, undefined]);
         });
     });
 }
