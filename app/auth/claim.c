@@ -1,4 +1,4 @@
-/* Walks a token's claims. json-c limits their depth to 32, which bounds the recursion. */
+/* Walks a token's claims. JOSE_MAX_DEPTH bounds the recursion. */
 #include "auth/claim.h"
 
 #include <json-c/json_object_iterator.h>

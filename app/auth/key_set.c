@@ -345,5 +345,6 @@ bool key_set_update(struct key_set *set, struct slice document, struct err *err)
             key_set_add_jwk(set, json_object_array_get_idx(list, i));
     }
     json_object_put(root);
-    return valid || err_set(err, "the answer is not a JSON object with a \"keys\" array");
+    return valid ||
+           err_set(err, "the answer is not a JSON object with a \"keys\" array; " JOSE_NAME_RULE);
 }

@@ -22,7 +22,8 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_UNKNOWN_KEY] = "Unknown key ID",
         [TOKEN_BAD_SIGNATURE] = "Invalid token signature",
         [TOKEN_OTHER_KEY] = "Invalid token signature",
-        [TOKEN_BAD_CLAIMS] = "Invalid token claims: expected an object with numeric exp, nbf, iat",
+        [TOKEN_BAD_CLAIMS] = ("Invalid token claims: expected an object with numeric exp, nbf, "
+                              "iat; " JOSE_NAME_RULE),
         [TOKEN_EXPIRED] = "Token has expired",
         [TOKEN_NOT_YET_VALID] = "Token not yet valid",
         [TOKEN_ISSUED_IN_FUTURE] = "Token issued in the future",

@@ -1,10 +1,10 @@
 /* Builds JSON with json-c. */
 #include "wire/json_tree.h"
 
+#include "wire/json.h"
 #include "wire/json_write.h"
 #include "wire/utf8.h"
 
-#include <json-c/json_tokener.h>
 #include <stdio.h>
 
 static void require_memory(bool allocated)
@@ -56,11 +56,13 @@ static struct json_object *text_new(const char *text)
 {
     if (utf8_valid(slice_of(text)))
         return json_object_new_string(text);
-    struct buf repaired = {0};
-    json_write_string(&repaired, slice_of(text));
-    buf_putc(&repaired, '\0');
-    struct json_object *value = json_tokener_parse(repaired.p);
-    buf_free(&repaired);
+    struct buf quoted = {0};
+    struct arena arena = {0};
+    json_write_string(&quoted, slice_of(text));
+    struct slice repaired = json_prose(json_of_valid(buf_slice(&quoted)), &arena);
+    struct json_object *value = json_object_new_string_len(repaired.p, (int)repaired.n);
+    arena_free(&arena);
+    buf_free(&quoted);
     return value;
 }
 

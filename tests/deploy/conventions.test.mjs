@@ -36,3 +36,7 @@ it('a sleep gives its reason', () => {
 it('no program cuts a JSON value as it would a log line', () => {
     assert.deepEqual(filesIn('app', '.c').filter((file) => /\\":%\.\*s[^;]*SLICE_ARGS/.test(read(file))), []);
 });
+
+it("no program uses json-c's parser, which changes names and characters", () => {
+    assert.deepEqual(linesWith(/json_tokener|json_object_from_f/, filesIn('app', '.c')), []);
+});

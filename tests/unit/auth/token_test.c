@@ -5,6 +5,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -17,6 +18,7 @@ static struct settings settings;
 static struct key_set keys;
 static struct arena arena;
 static struct token token;
+static const char *header;
 
 static int set_up(void **)
 {
@@ -28,6 +30,7 @@ static int set_up(void **)
 #include "base/settings.def"
     };
     settings.jwt_secret = "a secret for tests, which is long enough";
+    header = "{\"alg\":\"HS256\",\"kid\":\"clé\"}";
     return key_set_load(&keys, &settings, NULL) ? 0 : -1;
 }
 
@@ -46,7 +49,7 @@ static enum token_verdict verify(const char *members)
     for (size_t i = 0; i < claims.n; i++)
         if (claims.p[i] == '\'')
             claims.p[i] = '"';
-    base64url_encode(SLICE_LITERAL("{\"alg\":\"HS256\",\"kid\":\"clé\"}"), &text);
+    base64url_encode(slice_of(header), &text);
     buf_putc(&text, '.');
     base64url_encode(buf_slice(&claims), &text);
     assert_true(signature_mac(signature_algorithm(SLICE_LITERAL("HS256")), keys.keys[0].material,
@@ -96,6 +99,83 @@ static void refuses_what_is_not_json(void **)
     static const char *const broken[] = {"'a':'\xff'", "'a':1,", "/**/", "'a':TRUE", "}{", "'a"};
     for (size_t i = 0; i < COUNT(broken); i++)
         expect(broken[i], TOKEN_BAD_CLAIMS);
+}
+
+static void reads_every_escaped_character(void **)
+{
+    /* The low 16 bits of these characters look like a surrogate. */
+    static const char *const spellings[][2] = {
+        {"'sub':'\\ud836\\udc00'", "\U0001d800"},
+        {"'sub':'\\ud837\\udfff'", "\U0001dfff"},
+        {"'sub':'\\ud876\\udc00\\ud877\\udc00'", "\U0002d800\U0002dc00"},
+    };
+    for (size_t i = 0; i < COUNT(spellings); i++) {
+        expect(spellings[i][0], TOKEN_VALID);
+        assert_string_equal(arena_cstr(&arena, token.caller.subject), spellings[i][1]);
+    }
+}
+
+static void refuses_a_lone_surrogate_where_it_counts(void **)
+{
+    settings.jwt_tenant_claim = "t";
+    settings.jwt_role_admin = "\ufffd";
+    expect("'t':'a\\ud800'", TOKEN_BAD_TENANT);
+    expect("'sub':'\\udc00'", TOKEN_BAD_SUBJECT);
+    expect("'queues':['\\ud800*']", TOKEN_BAD_QUEUES);
+    expect_roles("'role':'\\ud800','name':'cut \\ud83d','\\ud800':1,'\\ud801':2", 0);
+}
+
+static void refuses_ambiguous_names(void **)
+{
+    static const char *const ambiguous[] = {
+        "'role':'read-only','role\\u0000x':'admin'",
+        "'role\\u0000':'admin'",
+        "'role':'read-only','role':'admin'",
+        "'role':null,'r\\u006fle':'admin'",
+        "'m':[{'t':'a','t':'b'}]",
+        "'exp':-100,'exp':100",
+    };
+    for (size_t i = 0; i < COUNT(ambiguous); i++)
+        expect(ambiguous[i], TOKEN_BAD_CLAIMS);
+    expect_roles("'roles':['read-only'],'roles':['read-only'],'a':null,'a':null", ROLE_READ_ONLY);
+    expect_roles("'role':'admin\\u0000x'", 0);
+}
+
+static void refuses_an_ambiguous_header(void **)
+{
+    header = "{\"alg\":\"none\",\"alg\\u0000\":\"HS256\"}";
+    expect("", TOKEN_BAD_HEADER);
+    header = "{\"alg\":\"none\",\"alg\":\"HS256\"}";
+    expect("", TOKEN_BAD_HEADER);
+}
+
+static void refuses_an_ambiguous_key_set(void **)
+{
+    struct err err;
+    assert_true(key_set_update(&keys, SLICE_LITERAL("{\"keys\":[]}"), &err));
+    assert_false(key_set_update(&keys, SLICE_LITERAL("{\"keys\\u0000\":[]}"), &err));
+    assert_false(key_set_update(
+        &keys, SLICE_LITERAL("{\"keys\":[{\"use\":\"enc\",\"use\":\"sig\"}]}"), &err));
+}
+
+static void reads_numbers_of_any_size(void **)
+{
+    expect("'exp':100000000000000000000,'id':1e999", TOKEN_VALID);
+    assert_true(token.valid_until >= 1e20);
+    expect("'exp':-100000000000000000000", TOKEN_EXPIRED);
+    expect("'nbf':18446744073709551616", TOKEN_NOT_YET_VALID);
+    expect("'exp':1e999", TOKEN_BAD_CLAIMS);
+}
+
+static void limits_the_depth(void **)
+{
+    static const char open[] = "[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[";
+    static const char close[] = "]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]";
+    char members[80];
+    for (int arrays = 31; arrays <= 32; arrays++) {
+        (void)snprintf(members, sizeof members, "'a':%.*s%.*s", arrays, open, arrays, close);
+        expect(members, arrays == 31 ? TOKEN_VALID : TOKEN_BAD_CLAIMS);
+    }
 }
 
 static void finds_nested_claims_and_prefers_the_exact_name(void **)
@@ -155,6 +235,8 @@ static void derives_tenant_ids(void **)
     settings.jwt_tenant_from_name = true;
     expect_tenant("'t':'org_a1b2c3'", "26b74922-3c12-5774-8d8b-bd3c24459f33");
     expect_tenant("'t':'Caf\\u00e9'", "84d0e81e-45ce-561b-ac41-0fc1adeea068");
+    expect_tenant("'t':'a\\ud876\\udc00'", "ccc696b2-1f6f-54dd-87f3-18f639b8a620");
+    expect_tenant("'t':'a\\ud876\\udc01'", "c1f50abe-ee63-5607-bfc8-623ce00982cc");
     expect_tenant("'t':'" TENANT "'", TENANT);
     expect("'t':''", TOKEN_BAD_TENANT);
     expect("'t':7", TOKEN_BAD_TENANT);
@@ -227,6 +309,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TOKEN_TEST(reads_text_beyond_ascii),
         TOKEN_TEST(refuses_what_is_not_json),
+        TOKEN_TEST(reads_every_escaped_character),
+        TOKEN_TEST(refuses_a_lone_surrogate_where_it_counts),
+        TOKEN_TEST(refuses_ambiguous_names),
+        TOKEN_TEST(refuses_an_ambiguous_header),
+        TOKEN_TEST(refuses_an_ambiguous_key_set),
+        TOKEN_TEST(reads_numbers_of_any_size),
+        TOKEN_TEST(limits_the_depth),
         TOKEN_TEST(finds_nested_claims_and_prefers_the_exact_name),
         TOKEN_TEST(refuses_an_unreadable_tenant),
         TOKEN_TEST(decides_who_is_an_operator),
