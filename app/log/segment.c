@@ -2,6 +2,7 @@
 #include "log/segment.h"
 
 #include "log/cipher.h"
+#include "wire/zstd_frame.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -211,9 +212,7 @@ static bool segment_unpack_stream(struct segment_unpacker *u, struct slice blob,
 static bool segment_measure(struct slice blob, size_t *length, unsigned long long *content,
                             struct err *err)
 {
-    static const unsigned char magic[] = {0x28, 0xb5, 0x2f, 0xfd};
-    /* zstd would read a skippable frame as no data. */
-    if (blob.n < sizeof magic || memcmp(blob.p, magic, sizeof magic) != 0)
+    if (!zstd_frame_begins(blob))
         return err_set(err, "segment is not a zstd frame");
     *length = ZSTD_findFrameCompressedSize(blob.p, blob.n);
     *content = ZSTD_getFrameContentSize(blob.p, blob.n);

@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "wire/utf8.h"
+#include "wire/zstd_frame.h"
 
 #include <zstd.h>
 
@@ -66,7 +67,13 @@ static bool reader_charge(struct reader *r, unsigned long long bytes)
     return true;
 }
 
-/* Replaces *data by its content, which must have exactly `size` bytes. */
+static bool reader_check_packed(struct reader *r, struct slice data)
+{
+    return zstd_frame_is_single(data) ||
+           err_set(r->err, "the packed bytes must be exactly one zstd frame, as in RFC 8878");
+}
+
+/* Replaces *data, which has passed reader_check_packed(), by its content of `size` bytes. */
 static bool reader_unpack(struct reader *r, struct slice *data, unsigned long long size)
 {
     if (!reader_charge(r, size))
@@ -153,7 +160,7 @@ static bool take_message(struct reader *r, struct slice *in, struct binary_messa
 static bool take_frames(struct reader *r, struct slice *in, struct slice *frames,
                         unsigned long long *size)
 {
-    if (!take_sized(r, in, 4, "the zstd frame", frames))
+    if (!take_sized(r, in, 4, "the zstd frame", frames) || !reader_check_packed(r, *frames))
         return false;
     *size = ZSTD_getFrameContentSize(frames->p, frames->n);
     if (*size == ZSTD_CONTENTSIZE_UNKNOWN || *size == ZSTD_CONTENTSIZE_ERROR)
@@ -203,7 +210,8 @@ static bool take_start(struct reader *r, struct slice *in, uint32_t *size)
         return take_sized(r, in, 4, "the JSON head", &r->body->head) &&
                reader_charge(r, r->body->head.n);
     }
-    return !(r->flags & BODY_ZSTD) || take_number(r, in, 4, "the unpacked size", size);
+    return !(r->flags & BODY_ZSTD) ||
+           (take_number(r, in, 4, "the unpacked size", size) && reader_check_packed(r, *in));
 }
 
 static bool take_groups(struct reader *r, struct slice *in)

@@ -10,6 +10,20 @@ export const sized = (width, ...parts) => bytes(number(width, bytes(...parts).le
 export const zstd = (input, statesSize = true) =>
     execFileSync('zstd', ['-q', ...(statesSize ? [`--stream-size=${input.length}`] : [])], { input, maxBuffer: 1 << 28 });
 
+/* Up to 255 bytes in the format of zstd 0.7: the header, one raw block and the end mark. */
+export const legacyZstd = (input) =>
+    bytes([[0x27, 0xb5, 0x2f, 0xfd, 0x20, input.length], [0x40, 0, input.length]], input, [[0xc0, 0, 0]]);
+
+/* Ways to pack an input that libzstd would unpack, and that are not one frame of today's format. */
+export const otherZstdForms = (input) => [
+    legacyZstd(input),
+    bytes(zstd(input), legacyZstd('')),
+    bytes(zstd(''), legacyZstd(input)),
+    bytes(number(4, 0x184d2a50), sized(4, 'skipped'), legacyZstd(input)),
+    bytes(zstd(input), number(4, 0x184d2a50), sized(4, 'skipped')),
+    bytes(zstd(input), zstd('')),
+];
+
 /* A message is { payload: JSON text, transactionId?, id?, headers? }. */
 export function frame({ payload, transactionId = '', id = randomUUID(), headers }) {
     const entries = Object.entries(headers ?? {});

@@ -8,6 +8,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
+#include "wire/zstd_frame.h"
 #include "worker/access/audit.h"
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
@@ -189,6 +190,9 @@ static bool timer_time(const struct timer_parse *p, struct json_value element,
 /* Unpacks what a client packed, up to the limit; NULL: corrupt or too large. */
 static bool timer_payload_unpack(const struct timer_parse *p, struct buf *bytes)
 {
+    static const char not_zstd[] = "payloadZstd is true but the payload is not zstd";
+    if (!zstd_frame_is_single(buf_slice(bytes)))
+        return timer_bad(p, "timers_bad_op", not_zstd);
     size_t limit = (size_t)p->w->settings.timers_max_payload_bytes;
     struct buf plain = {0};
     ZSTD_DCtx *context = ZSTD_createDCtx();
@@ -211,9 +215,7 @@ static bool timer_payload_unpack(const struct timer_parse *p, struct buf *bytes)
     if (plain.n > limit)
         return refusal_set(p->refusal, 413, "payload_too_large", "timers_payload_too_large",
                            "operation %zu: the payload has more than %zu bytes", p->index, limit);
-    if (left != 0 || in.pos != in.size)
-        return timer_bad(p, "timers_bad_op", "payloadZstd is true but the payload is not zstd");
-    return true;
+    return left == 0 || timer_bad(p, "timers_bad_op", not_zstd);
 }
 
 /* The JSON that the base64 text holds; white space around it goes, as with a pushed payload. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { binaryPush, binaryTransaction, bytes, COUNTS, frame, FRAMES, IDS, number, sized, ZSTD, zstd } from '../../lib/binary_body.mjs';
+import { binaryPush, binaryTransaction, bytes, COUNTS, frame, FRAMES, IDS, number, otherZstdForms, sized, ZSTD, zstd } from '../../lib/binary_body.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { STOP_PARTITION_WRITES } from '../../lib/internals/log_locks.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
@@ -82,6 +82,19 @@ describe('binary bodies', () => {
         const queue = unique();
         assert.equal((await commit(binaryTransaction(0, null, [queue, 'p', [one]]))).json.success, true);
         assert.equal((await popAll(queue)).length, 1);
+    });
+
+    it("only one frame of zstd's current format is unpacked", async () => {
+        const queue = unique();
+        const groups = binaryPush(0, [queue, 'p', [one]]).subarray(5);
+        const framed = (packed) => bytes(number(4, 1), sized(2, queue), sized(2, 'p'), number(4, 1), sized(4, packed));
+        const refusal = /one zstd frame/;
+        for (const packed of otherZstdForms(groups)) assertError(await push(bytes('QPB1\x01', number(4, groups.length), packed)), 400, refusal);
+        for (const packed of otherZstdForms(frame(one))) {
+            assertError(await push(bytes('QPB1\x08', framed(packed))), 400, refusal);
+            assertError(await commit(bytes('QTB1\0', sized(4, ''), framed(packed))), 400, refusal);
+        }
+        assert.equal((await c.queen.pop(queue)).status, 204);
     });
 
     it('a body that is cut anywhere, or is wrong, gets 400 and stores nothing', async () => {

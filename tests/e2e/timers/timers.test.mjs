@@ -2,6 +2,7 @@
 // timer once: in masses, with several firing at a time, across kills of the keeper and of everything.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { otherZstdForms } from '../../lib/binary_body.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { lockTimersSql } from '../../lib/internals/log_locks.mjs';
@@ -248,6 +249,9 @@ describe('timers', () => {
         assertOnce(messages, results);
         assert.deepEqual(Object.fromEntries(messages.map((m) => [m.transactionId, m.data])), { 'txn-a': { n: 1 }, 'txn-b': null, 'txn-c': [1] });
         await refused(post(c, [timer(queue, 'd', { payloadZstd: true })]), 400, 'timers_bad_request', 'timers_bad_op');
+        for (const other of otherZstdForms('[1]')) {
+            await refused(post(c, [timer(queue, 'd', { payload: base64(other), payloadZstd: true })]), 400, 'timers_bad_request', 'timers_bad_op');
+        }
     });
 
     it('many at once: each once, a partition in the order of their times', async () => {
