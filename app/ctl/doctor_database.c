@@ -157,17 +157,6 @@ static const struct query_check job_queues = {
     .fine = "none has the spread of 0.4.0",
 };
 
-static const struct query_check sqs_attributes = {
-    .name = "SQS attributes",
-    .severity = SEVERITY_WARNING,
-    .sql = "select format('queues with %s: %s, such as %L. These protect nothing. Limit access"
-           " with tokens, and encrypt with the option encryptionEnabled.', unused, count(*),"
-           "  min(queen.name_qualified_v1(name)))"
-           " from queen.queues, queen.sqs_unused_v1(sqs -> 'attributes') as unused"
-           " where sqs ? 'attributes' and unused is not null group by unused order by unused",
-    .fine = "no queue has a policy or a KMS key",
-};
-
 /* $1: this host's settings. */
 static const struct query_check queue_defaults = {
     .name = "queue defaults",
@@ -374,8 +363,6 @@ void doctor_database(struct findings *f, const struct settings *s, int workers,
     encryption_check(f, pg, s);
     stored_keys_check(f, pg, s);
     query_check(f, pg, &job_queues, NULL);
-    if (s->sqs)
-        query_check(f, pg, &sqs_attributes, NULL);
     queue_defaults_check(f, pg, s);
     backup_check(f, pg, s);
     query_check(f, pg, &replaced_schemas, NULL);

@@ -1,7 +1,6 @@
 /* CreateQueue, SetQueueAttributes, TagQueue and UntagQueue. Each is a configure of the queue. */
 #include "worker/sqs/queue_actions.h"
 
-#include "base/logger.h"
 #include "worker/access/audit.h"
 #include "worker/call/confirm.h"
 #include "worker/control/queue_admin.h"
@@ -10,8 +9,9 @@
 #include "worker/sqs/queue_call.h"
 #include "worker/wait/wake.h"
 
-#define COLUMNS                                                                                    \
-    CONFIGURE_COLUMNS ", queen.sqs_unused_v1($2::jsonb), queen.sqs_local_changes_v1($1)::text"
+#include <strings.h>
+
+#define COLUMNS CONFIGURE_COLUMNS ", queen.sqs_local_changes_v1($1)::text"
 
 PG_STATEMENT(create_statement, "sqs_queue_create",
              "select " COLUMNS " from queen.sqs_queue_create_v1($1, $2::jsonb, $3::jsonb)", PG_TEXT,
@@ -26,16 +26,7 @@ enum { QUEUE, ATTRIBUTES, TAGS, UNTAG };
 
 static int change_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
-    struct slice unused = pg_get_bytes_or_empty(r, 0, PQnfields(r) - 2);
     struct slice local = pg_get_bytes_or_empty(r, 0, PQnfields(r) - 1);
-    if (unused.n > 0) {
-        sqs_warn(sqs_call_of(admin->r),
-                 "%.*s: stored without effect; tokens limit access, and the option "
-                 "encryptionEnabled encrypts",
-                 SLICE_ARGS(unused));
-        LOGGER_EVENT(LOGGER_WARN, "sqs", "attributes are stored, but protect nothing",
-                     {"queue", admin->text[QUEUE]}, {"attributes", unused});
-    }
     struct slice pending = configure_report(admin, r, body);
     if (local.n == 0)
         return confirm_changes(admin, pending, body);
@@ -56,8 +47,30 @@ static struct admin_call *change_new(struct sqs_call *call, const struct pg_stat
     return admin;
 }
 
+/* As SQL reads the attribute: a string in any letter case, or a boolean. */
+static bool change_asks_encryption(const struct admin_call *admin)
+{
+    struct arena *arena = request_arena(admin->r);
+    struct json_value name, value;
+    struct json_iter it = json_iterate(json_of_valid(admin->text[ATTRIBUTES]));
+    while (json_next_member(&it, &name, &value))
+        if (slice_is(json_prose(name, arena), "SqsManagedSseEnabled") &&
+            strcasecmp(arena_cstr(arena, json_prose(value, arena)), "true") == 0)
+            return true;
+    return false;
+}
+
 static void change_start(struct admin_call *admin)
 {
+    /* Otherwise every send would get 503, which the SDKs take for a passing fault. */
+    if (!worker_has_key(admin->w) && change_asks_encryption(admin)) {
+        struct sqs_fault fault;
+        (void)sqs_fail(&fault, SQS_INVALID_ATTRIBUTE_VALUE,
+                       "SqsManagedSseEnabled cannot be true: the broker has no key; set "
+                       "QUEEN_ENCRYPTION_KEY on every host, or leave the attribute out");
+        sqs_refuse(sqs_call_of(admin->r), &fault);
+        return;
+    }
     admin->audit = AUDIT_WATCH(admin, "queue.configure", {"queue", admin->text[QUEUE]});
     admin_call_start(admin);
 }

@@ -19,6 +19,10 @@ begin
     if not found then
         raise exception 'the attribute "%" is unknown or cannot be set', left(p_name, 64)
             using errcode = '22Q01';
+    elsif v_spec.type = 'refused' then
+        if p_value <> '' then
+            raise exception '% cannot be set: %', p_name, v_spec.refusal using errcode = '22Q02';
+        end if;
     elsif v_spec.type = 'integer' then
         if (case when p_value ~ '^[0-9]{1,9}$' then p_value::int end)
                 between v_spec.low and v_spec.high
@@ -35,7 +39,7 @@ begin
         end;
     elsif p_value is null or octet_length(p_value) > v_spec.high then
         v_expected := format('a string of up to %s bytes', v_spec.high);
-    elsif v_spec.type <> 'text' and p_value <> '' then
+    elsif p_value <> '' then
         begin
             v_json := p_value::jsonb;
         exception when data_exception or statement_too_complex then
@@ -43,7 +47,9 @@ begin
         end;
         if jsonb_typeof(v_json) is distinct from 'object' then
             v_expected := 'a JSON object';
-        elsif v_spec.type = 'redrive' then
+        elsif v_spec.type = 'allow' then
+            v_expected := queen.sqs_allow_policy_fault_v1(v_json);
+        else
             select * into v_policy from queen.sqs_redrive_policy_v1(p_value);
             v_expected := case
                 when v_json - '{deadLetterTargetArn,maxReceiveCount}'::text[] <> '{}'

@@ -34,7 +34,7 @@ begin
                 jsonb_build_object(v_name, v_value), queen.sqs_is_fifo_v1(new)) ->> v_name is null
         then
             raise data_exception using message = format('%s is empty; leave it out', v_name);
-        elsif v_name in ('FifoQueue', 'MessageRetentionPeriod')
+        elsif v_name in ('FifoQueue', 'MessageRetentionPeriod', 'SqsManagedSseEnabled')
             or (v_name = 'VisibilityTimeout' and v_value <> '0')
             or (v_name = 'DelaySeconds' and queen.sqs_is_ordered_v1(new))
         then
@@ -53,6 +53,10 @@ exception when data_exception then
         constraint = case
             -- So long a policy could hold the stored name of another tenant's queue.
             when sqlstate = '22Q04' or (v_name = 'RedrivePolicy' and octet_length(v_value) > 512)
+                then 'access'
+            -- configure must not leave out a protection with only a warning.
+            when new.sqs -> 'attributes'
+                ?| '{Policy,RedriveAllowPolicy,KmsMasterKeyId,SqsManagedSseEnabled}'
                 then 'access'
             else 'value'
         end;

@@ -25,6 +25,7 @@ begin
                 'MessageRetentionPeriod', least(
                     nullif(p_queue.retention_seconds * p_queue.retention_enabled::int, 0),
                     nullif(p_queue.max_wait_time_seconds, 0))::text,
+                'SqsManagedSseEnabled', p_queue.encryption_enabled::text,
                 'FifoQueue', nullif(c_fifo, false)::text)
             || case
                 when queen.sqs_is_ordered_v1(p_queue)

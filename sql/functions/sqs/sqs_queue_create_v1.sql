@@ -26,6 +26,7 @@ declare
     v_queue queen.queues;
     v_convertible boolean;
     v_given jsonb;
+    v_asks_protection boolean;
     v_differing text;
 begin
     -- 1. Check the name of a new queue.
@@ -86,9 +87,15 @@ begin
         return;
     end if;
 
-    -- 5. Compare the given attributes with the queue's.
+    -- 5. Compare the given attributes with the queue's. A caller that asks for no encryption may
+    -- use an encrypted queue. One that asks for a protection gets it or an error.
     v_given := queen.sqs_attributes_given_v1(
         p_attributes, queen.sqs_is_fifo_v1(v_queue) or c_asks_fifo is true);
+    if v_given ->> 'SqsManagedSseEnabled' = 'false' then
+        v_given := v_given - 'SqsManagedSseEnabled';
+    end if;
+    v_asks_protection := v_given ? 'SqsManagedSseEnabled'
+        or (v_given ->> 'RedriveAllowPolicy')::jsonb ->> 'redrivePermission' <> 'allowAll';
     select string_agg(given.key, ', ')
     into v_differing
     from jsonb_each_text(v_given) as given
@@ -98,7 +105,7 @@ begin
                     || queen.sqs_queue_attributes_v1(v_queue)) ->> given.key as value
     ) as stored
     where case known.type
-              when 'json' then given.value::jsonb is distinct from stored.value::jsonb
+              when 'allow' then given.value::jsonb is distinct from stored.value::jsonb
               when 'redrive'
                   then exists (
                       select *
@@ -113,8 +120,8 @@ begin
                       is distinct from queen.sqs_attribute_value_v1(given.key, stored.value)
               else given.value is distinct from stored.value
           end;
-    if v_differing is not null and not v_convertible then
-        raise exception 'the queue "%" exists with another value for %',
+    if v_differing is not null and (v_asks_protection or not v_convertible) then
+        raise exception 'the queue "%" exists with another value for %; use SetQueueAttributes',
             left(c_name, 80), v_differing
             using errcode = '22Q06';
     end if;

@@ -23,7 +23,7 @@ declare
     c_stored constant jsonb := jsonb_strip_nulls(
         (coalesce(p_queue.sqs -> 'attributes', '{}') || p_given)
             - array[
-                'FifoQueue', 'MessageRetentionPeriod', c_delay,
+                'FifoQueue', 'MessageRetentionPeriod', 'SqsManagedSseEnabled', c_delay,
                 case when c_visibility > 0 then 'VisibilityTimeout' end]);
     v_name text;
     v_target queen.queues;
@@ -57,6 +57,7 @@ begin
             jsonb_build_object(
                 'leaseTime', greatest(coalesce(c_visibility, p_queue.lease_time), 1),
                 'delayedProcessing', (p_given ->> c_delay)::int,
+                'encryptionEnabled', (p_given ->> 'SqsManagedSseEnabled')::boolean,
                 'retentionSeconds', c_retention,
                 'retentionEnabled', c_retention > 0))
             || jsonb_build_object(

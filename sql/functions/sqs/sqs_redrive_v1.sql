@@ -6,8 +6,8 @@
 --                 does not apply.
 --             p_label   the copy's partition, unless the target is a job queue
 --             p_partition_id, p_offset, p_lease  as the pop has delivered them
--- Returns:    outcome   moved, missing (there is no such target), full (by its maxSize) or lost
---                 (the lease has ended)
+-- Returns:    outcome   moved, missing (there is no such target), denied (by its
+--                 RedriveAllowPolicy), full (by its maxSize) or lost (the lease has ended)
 --             copy_partition, copy_partition_id, copy_offset  if it has moved
 -- Algorithm:  the copy skips deduplication. The ack ends the lease, so a repeat of the call stores
 --             nothing.
@@ -40,14 +40,21 @@ declare
                                          '__QUEUE_MODE__', p_lease, p_offset, 1, p_hashes[1], 'c',
                                          null);
     v_ids uuid[];
+    v_sqs jsonb;
 begin
     select queen.spread_partition_v1(
-        q.name, case when q.lease_scope = 'message' then 'Default' else p_label end, p_hashes[1])
-    into copy_partition
+        q.name, case when q.lease_scope = 'message' then 'Default' else p_label end, p_hashes[1]),
+        q.sqs
+    into copy_partition, v_sqs
     from queen.queues q
     where q.name = p_target and queen.name_tenant_v1(q.name) = queen.scope_tenant_v1();
     if not found then
         outcome := 'missing';
+    elsif not queen.sqs_redrive_is_allowed_v1(
+            v_sqs,
+            (select s.name from queen.log_queue_of_v1(queen.job_partition_v1(p_partition_id)) as s))
+    then
+        outcome := 'denied';
     elsif not queen.queue_room_take_v1(array[p_target], p_counts, '{0}', '{}', '{}') then
         outcome := 'full';
     else

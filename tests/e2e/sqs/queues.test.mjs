@@ -81,8 +81,8 @@ describe('queues over SQS', { concurrency: true }, () => {
             ...value('ReceiveMessageWaitTimeSeconds', ['21'], '0 to 20'),
             ...value('KmsDataKeyReusePeriodSeconds', ['59', '86401'], '60 to 86400'),
             ...value('FifoQueue', ['maybe'], 'true or false'),
-            ...value('Policy', ['{', '[]', '['.repeat(20000), '{"a":"\\u0000"}'], 'JSON object'),
-            ...value('Policy', [' '.repeat(20481)], '20480 bytes'),
+            ...value('RedriveAllowPolicy', ['{', '[]', '['.repeat(4000), '{"a":"\\u0000"}'], 'JSON object'),
+            ...value('RedriveAllowPolicy', [' '.repeat(4097)], '4096 bytes'),
             ...value('RedrivePolicy', ['{}', '{"deadLetterTargetArn":"name"}', redrive('x'.repeat(513))], 'ARN'),
             ...value('RedrivePolicy', [redrive('a', 0), redrive('a', 1001), redrive('a', 1.5)], '1 to 1000'),
             ...value('RedrivePolicy', ['{"maxReceives":1}'], 'only'),
@@ -102,17 +102,17 @@ describe('queues over SQS', { concurrency: true }, () => {
 
     it('CreateQueue compares only the given attributes with an existing queue', async () => {
         const { name: target } = await native({ profile: 'jobs' }), QueueName = unique().padEnd(80, '-');
-        const Attributes = { VisibilityTimeout: '0', DelaySeconds: '5', RedrivePolicy: redrive(target), Policy: '{"a":1,"b":2}' };
+        const Attributes = { VisibilityTimeout: '0', DelaySeconds: '5', RedrivePolicy: redrive(target), RedriveAllowPolicy: '{"redrivePermission":"denyAll"}' };
         for (const { QueueUrl } of await Promise.all([1, 2, 3].map(() => c.sqs.ok('CreateQueue', { QueueName, Attributes, tags: { a: '1' } })))) {
             assert.equal(QueueUrl, c.sqs.url(QueueName));
         }
         const queue = { name: QueueName, QueueUrl: c.sqs.url(QueueName) }, before = await options(queue);
         pick(await attributes(queue, 'All'), Attributes);
         for (const same of [{}, { DelaySeconds: '05', MaximumMessageSize: 1048576, KmsMasterKeyId: '' },
-            { Policy: '{"b": 2, "a": 1}', RedrivePolicy: redrive(target, '3').replace('us-east-1', 'eu-west-1') }]) {
+            { RedriveAllowPolicy: '{ "redrivePermission": "denyAll" }', RedrivePolicy: redrive(target, '3').replace('us-east-1', 'eu-west-1') }]) {
             await c.sqs.ok('CreateQueue', { QueueName, Attributes: same });
         }
-        for (const [name, other] of Object.entries({ VisibilityTimeout: '1', DelaySeconds: '0', RedrivePolicy: redrive(target, 4), Policy: '', FifoQueue: 'true' })) {
+        for (const [name, other] of Object.entries({ VisibilityTimeout: '1', DelaySeconds: '0', RedrivePolicy: redrive(target, 4), RedriveAllowPolicy: '', FifoQueue: 'true' })) {
             await refused('CreateQueue', { QueueName, Attributes: { [name]: other } }, 'QueueNameExists', new RegExp(name));
         }
         assert.match((await c.sqs.call('CreateQueue', { QueueName, tags: { a: '2' } })).headers['queen-warning'], /tags were ignored/);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { ageFifoKeys } from '../../../lib/internals/fifo_keys.mjs';
 import { Sqs } from '../../../lib/sqs.mjs';
-import { assertKept, deadLetters, post, queen, take } from './client.mjs';
+import { assertKept, deadLetters, get, post, queen, take } from './client.mjs';
 
 export const FORMAT_7 = {
     async 'an SQS queue with its attributes, tags, deduplication ids and receipt handles'() {
@@ -20,6 +20,22 @@ export const FORMAT_7 = {
             assert.deepEqual([await sqs.ok('ListQueueTags', { QueueUrl }), await send('first')], [{ Tags: tags }, ids[0]]);
             await sqs.ok('DeleteMessage', { QueueUrl, ReceiptHandle });
             assertKept(await receive(), [{ MessageId: ids[1], Body: 'second', MessageAttributes }]);
+        };
+    },
+
+    async 'the protections that SQS attributes asked for, as far as Queen has them'() {
+        const denyAll = { RedriveAllowPolicy: '{"redrivePermission":"denyAll"}' };
+        const queues = [ // the name, the attributes, and afterwards encryptionEnabled and the option sqs
+            ['asked-sse', { SqsManagedSseEnabled: 'true' }, true, undefined],
+            ['asked-kms', { KmsMasterKeyId: 'alias/a', SqsManagedSseEnabled: 'false', ...denyAll }, true, { attributes: denyAll }],
+            ['asked-policy', { Policy: '{"Statement":[]}', SqsManagedSseEnabled: 'false' }, false, undefined],
+        ];
+        for (const [QueueName, Attributes] of queues) await new Sqs(queen).ok('CreateQueue', { QueueName, Attributes });
+        return async () => {
+            for (const [name, , ...expected] of queues) {
+                const { options } = await get(`/api/v1/resources/queues/${name}`);
+                assert.deepEqual([options.encryptionEnabled, options.sqs], expected, name);
+            }
         };
     },
 
