@@ -12,6 +12,7 @@
 #include "ctl/migrate_locks.h"
 #include "ctl/migrate_privileges.h"
 #include "ctl/migrate_retries.h"
+#include "ctl/migrate_sqs.h"
 #include "ctl/sql_files.h"
 #include "pg/revision.h"
 #include "pg/sql.h"
@@ -257,7 +258,9 @@ static struct migration *migration_next(struct progress *p, bool after_functions
 
 static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->hosts_checked = p->hosts_checked || !p->shuts_out || hosts_check_revisions(pg, true, err);
+    p->hosts_checked =
+        p->hosts_checked || !p->shuts_out ||
+        (migrate_sqs_check(pg, p->indexes.settings, err) && hosts_check_revisions(pg, true, err));
     return p->hosts_checked;
 }
 

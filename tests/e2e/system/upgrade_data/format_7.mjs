@@ -23,12 +23,11 @@ export const FORMAT_7 = {
         };
     },
 
-    async 'the protections that SQS attributes asked for, as far as Queen has them'() {
+    async 'the protections that SQS attributes asked for'() {
         const denyAll = { RedriveAllowPolicy: '{"redrivePermission":"denyAll"}' };
         const queues = [ // the name, the attributes, and afterwards encryptionEnabled and the option sqs
             ['asked-sse', { SqsManagedSseEnabled: 'true' }, true, undefined],
-            ['asked-kms', { KmsMasterKeyId: 'alias/a', SqsManagedSseEnabled: 'false', ...denyAll }, true, { attributes: denyAll }],
-            ['asked-policy', { Policy: '{"Statement":[]}', SqsManagedSseEnabled: 'false' }, false, undefined],
+            ['asked-plain', { SqsManagedSseEnabled: 'false', ...denyAll }, false, { attributes: denyAll }],
         ];
         for (const [QueueName, Attributes] of queues) await new Sqs(queen).ok('CreateQueue', { QueueName, Attributes });
         return async () => {
