@@ -21,8 +21,6 @@ struct claim claim_find(json_object *claims, const char *name)
         struct claim inner = {CLAIM_BROKEN, NULL};
         if (json_object_is_type(value, json_type_object))
             inner = claim_find(value, name + n + 1);
-        if (inner.state == CLAIM_ABSENT)
-            inner.state = CLAIM_PARTIAL;
         if (inner.state > best.state || (inner.state == best.state && n > best_length)) {
             best = inner;
             best_length = n;

@@ -7,8 +7,7 @@
 /* When a name can be read in several ways, the state that is listed last counts. */
 enum claim_state {
     CLAIM_ABSENT,
-    CLAIM_PARTIAL, /* an object on its path exists, but lacks the next member */
-    CLAIM_BROKEN,  /* its path runs into a value that is not an object */
+    CLAIM_BROKEN, /* its path runs into a value that is not an object */
     CLAIM_FOUND,
 };
 
