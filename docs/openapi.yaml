@@ -5259,7 +5259,7 @@ paths:
         `confined` means that the token has a `queues` claim, and `operator` that it may call routes that span tenants.
         `authenticated` means that a token was verified, or that nginx has passed on a user or a role. `subject` is that user, or else the token's `sub`.
       tags: [Status]
-      x-access: read
+      x-access: any-role
       responses:
         '200':
           description: OK

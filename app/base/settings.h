@@ -35,6 +35,11 @@ enum { RESERVED_DESCRIPTORS = 256 };
 /* Database connections that one worker opens at most. */
 int64_t settings_worker_connections(const struct settings *s);
 
+static inline bool settings_have_tenants(const struct settings *s)
+{
+    return s->tenancy_header || *s->jwt_tenant_claim != '\0';
+}
+
 /* Takes the next entry of a list that commas or white space separate, passing over comments.
  * False at its end. */
 bool settings_list_next(const char **list, struct slice *entry);

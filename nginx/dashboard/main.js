@@ -71,7 +71,9 @@ function navigate() {
 async function start() {
     session.caller = null;
     try {
-        const caller = session.caller = await get('whoami');
+        const caller = await get('whoami');
+        if (caller.role === 'write-only') await get('resources/overview'); // its refusal names the roles that can read
+        session.caller = caller;
         fill(byId('account'), accountControls(caller, start), button('Refresh', () => refresh()), themeButton());
         navigate();
     } catch (error) {

@@ -1,7 +1,7 @@
 // The parts of the API's answers that the dashboard reads, and what TypeScript's libraries lack.
 declare namespace Api {
     interface Caller {
-        authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only';
+        authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only' | 'write-only';
         operator: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
     }
     interface Load { total: number; pending: number; processing: number; deadLetter: number }

@@ -89,7 +89,7 @@ async function worlds(queen) {
     for (const operation of operations) {
         const id = operation.operationId;
         const shares = ['push', 'addTrace', 'putKey', 'pushEphemeral'].includes(id) || operation.tags.includes('System') ||
-            ['read', 'public'].includes(operation['x-access']);
+            ['read', 'any-role', 'public'].includes(operation['x-access']);
         const headers = shares ? {} : { 'x-queen-tenant': randomUUID() };
         const w = shares ? operator : await populate(caller(queen, headers));
         // These need a message that is not behind a lease.

@@ -18,7 +18,7 @@ static bool tenancy_by_claim(const struct route_call *c)
 
 static bool tenancy_is_on(const struct route_call *c)
 {
-    return c->w->settings.tenancy_header || tenancy_by_claim(c);
+    return settings_have_tenants(&c->w->settings);
 }
 
 static const char *tenancy_operator_needed(const struct route_call *c)
@@ -127,7 +127,9 @@ static const char *tenancy_role_name(const struct caller *caller)
 {
     if (caller_may(caller, ACCESS_ADMIN))
         return "admin";
-    return caller_may(caller, ACCESS_READ_WRITE) ? "read-write" : "read-only";
+    if (caller_may(caller, ACCESS_READ_WRITE))
+        return "read-write";
+    return caller_may(caller, ACCESS_READ) ? "read-only" : "write-only";
 }
 
 void tenancy_handle_whoami(const struct route_call *c)

@@ -33,6 +33,7 @@ const probe = (text) => context.queen.get('/api/v1/kv/closed/key', bearer(text))
 const ROLES = ['admin', 'read-write', 'read-only', 'write-only', 'stranger'];
 const ALLOWED = {
     PUBLIC: [...ROLES, 'no token'],
+    ANY_ROLE: ['admin', 'read-write', 'write-only', 'read-only'],
     READ: ['admin', 'read-write', 'read-only'],
     WRITE: ['admin', 'read-write', 'write-only'],
     READ_WRITE: ['admin', 'read-write'],
@@ -53,6 +54,7 @@ const RULES = [
     [/ \/api\/v1\/(system|stats)\//, 'ADMIN'],
     [/^DELETE \/api\/v1\/(consumer-groups|resources|queues|dlq$)/, 'ADMIN'],
     [/\/(end-lease|erase|truncate)$/, 'ADMIN'],
+    [/^GET \/api\/v1\/whoami$/, 'ANY_ROLE'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],
     [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed)$/, 'READ'],
     [/^POST .*\/(push|timers|definitions\/create)$/, 'WRITE'],
