@@ -1471,6 +1471,14 @@ create table queen.system_state (
     primary key (key)
 );
 
+-- Has a row once a host with tenants has used this database. The job packages test the table's size, which needs no grant
+-- (app/clients/README.md). So only TRUNCATE takes the note back.
+create table queen.tenancy (
+    has_tenants boolean not null default true,
+    primary key (has_tenants),
+    check (has_tenants)
+);
+
 -- The migrations that queenctl migrate has applied.
 create table queen.schema_migrations (
     number int not null,

@@ -18,6 +18,7 @@
 #include "keeper/reclaim.h"
 #include "keeper/spool.h"
 #include "keeper/stuck.h"
+#include "keeper/tenancy.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
 #include "pg/session.h"
@@ -126,6 +127,7 @@ int main(int argc, char **argv)
         logger_error("keeper", "cannot start: %s", err.text);
         return EXIT_FAILURE;
     }
+    struct tenancy_note *tenancy = tenancy_note_new(&k);
     k.outbox = outbox_new(&k, hints);
     k.readers = readers_new(&k, hints);
     k.upkeep = upkeep_new(&k);
@@ -158,6 +160,7 @@ int main(int argc, char **argv)
     metrics_free(metrics);
     upkeep_free(k.upkeep);
     deletions_free(deletions);
+    tenancy_note_free(tenancy);
     reclaim_free(reclaim);
     headroom_free(headroom);
     hints_free(hints);
