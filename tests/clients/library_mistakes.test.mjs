@@ -71,10 +71,10 @@ refuses("retry_delay", jobs.create_queue, "q", retry_delay=day)`));
     it('adds through objects shaped like those of SQLAlchemy and Django', () => runPython(`
 import contextlib, sys
 from types import SimpleNamespace as Stub
-calls = []
+calls, added = [], Stub(fetchone=lambda: ["added"])
 sys.modules["sqlalchemy"] = Stub(text=lambda sql: Stub(sql=sql))
-Session = type("Session", (), {"__module__": "sqlalchemy.orm", "execute": lambda _, text, values: calls.append(values["p0"] * text.sql.count(":p0"))})
-cursor = Stub(execute=lambda sql, values: calls.append(values[0]))
+Session = type("Session", (), {"__module__": "sqlalchemy.orm", "execute": lambda _, text, values: calls.append(values["p0"] * text.sql.count(":p0")) or added})
+cursor = Stub(execute=lambda sql, values: calls.append(values[0]) or added)
 Jobs().add_in_transaction(type("Subclass", (Session,), {})(), "a", 1)
 Jobs().add_in_transaction(Stub(cursor=lambda: contextlib.nullcontext(cursor)), "b", 1)
 assert calls == ["a", "b"], calls`));

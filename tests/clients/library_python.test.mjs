@@ -1,27 +1,29 @@
 // What only the Python package has to deal with. The cases are in libraries/test_*.py.
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import { start } from '../e2e/ctl/program.mjs';
 import { checkout } from '../lib/instance.mjs';
+import { tenancyNoted } from '../lib/internals/tenancy.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { COVERAGE_ENV } from '../libraries/coverage.mjs';
 import { pythonWith } from './venv.mjs';
 
 const python = await pythonWith('django');
 
+async function unittestOn(context, t, module) {
+    const { url, runDir } = context.instance;
+    const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program: python, env: {
+        QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
+        PYTHONPATH: `${checkout}/app/clients/python:${checkout}/tests/clients/libraries`,
+        ...COVERAGE_ENV,
+    } });
+    t.after(() => tests.child.kill('SIGKILL'));
+    assert.equal((await tests.ended).code, 0, tests.err);
+}
+
 describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     const context = useQueen();
-
-    async function unittest(t, module) {
-        const { url, runDir } = context.instance;
-        const tests = start(context, ['-m', 'unittest', ...[module].flat()], { program: python, env: {
-            QUEEN_URL: url, PGHOST: `${runDir}/postgres`, PGUSER: 'queen', PGDATABASE: 'queen', PYTHONPYCACHEPREFIX: `${checkout}/build/clients/pycache`,
-            PYTHONPATH: `${checkout}/app/clients/python:${checkout}/tests/clients/libraries`,
-            ...COVERAGE_ENV,
-        } });
-        t.after(() => tests.child.kill('SIGKILL'));
-        assert.equal((await tests.ended).code, 0, tests.err);
-    }
+    const unittest = (t, module) => unittestOn(context, t, module);
 
     for (const module of ['test_children', 'test_event_loop', 'test_process', 'test_django', 'test_client', 'test_transport', 'test_shared_adds', 'test_worker']) it(`passes ${module}.py`, (t) => unittest(t, module));
 
@@ -38,4 +40,10 @@ describe('the Python package', { timeout: 600000, concurrency: 2 }, () => {
     it("passes the tests of the worker's rules", (t) => unittest(t, ['test_worker_rules', 'test_polls', 'test_blocked_loop']));
 
     it('passes test_eager_tasks.py', (t) => unittest(t, 'test_eager_tasks'));
+});
+
+describe('the Python package with tenants', { timeout: 600000 }, () => {
+    const context = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true' } });
+    before(() => tenancyNoted(context.instance));
+    it('passes test_transaction_tenants.py', (t) => unittestOn(context, t, 'test_transaction_tenants'));
 });

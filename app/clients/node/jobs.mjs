@@ -223,14 +223,16 @@ export class Jobs {
      * @returns {Promise<string>} The id. It finds no job if another with the `uniqueKey` waited.
      * @throws `TypeError` or `RangeError` for a bad argument.
      * @throws The database library's error if the statement fails.
+     * @throws With tenants, an error if the broker does not name the caller's tenant.
      */
     async addInTransaction(client, queue, payload, options = {}) {
         if (this.#parts.fake) return this.add(queue, payload, options);
         const item = itemOf(queue, payload, options);
+        const { callers } = this.#parts;
         warnOfPool('addInTransaction', client);
-        await pushInTransaction(client, item);
-        // The caller's transaction must not wait for the broker.
-        void this.#parts.callers.forTransactions().queues.check(queue);
+        await pushInTransaction(callers, client, item);
+        // The caller's transaction must not wait for the check.
+        void callers.current().then(({ queues }) => queues.check(queue));
         return item.transactionId;
     }
 

@@ -3,11 +3,17 @@
 import asyncio
 import queue
 import threading
+from dataclasses import dataclass
 from unittest.mock import Mock
 
 import psycopg
 from case import Case, jobs, until
 from queen_jobs import AsyncJobs, Jobs
+
+
+@dataclass
+class Order:
+    total: int
 
 
 class Waiting(Case):
@@ -41,6 +47,11 @@ class Options(Case):
         self.stored(id="first", unique_key="k")
         until(lambda: jobs.get(self.queue, "first")["state"] == "ready")
         self.assertEqual(jobs.add_or_find(self.queue, 2, unique_key="k"), ("first", True))
+
+    def test_a_row_factory_for_other_rows(self):
+        with psycopg.connect(row_factory=psycopg.rows.class_row(Order)) as connection:
+            id = jobs.add_in_transaction(connection, self.queue, 1)
+        self.assertEqual(jobs.get(self.queue, id)["data"], 1)
 
     def test_a_flow_and_a_delay(self):
         job = self.stored(flow={"key": self.queue}, delay_seconds=3600)

@@ -58,11 +58,6 @@ export class Callers {
         return caller;
     }
 
-    /** An add in a transaction has no token. */
-    forTransactions() {
-        return this.#callerOf(this.#broker, this.#memory);
-    }
-
     /** A worker serves one tenant, but outlasts many of its tokens. */
     forWorker() {
         const memory = this.#broker.hasTokenFunction ? new Memory() : this.#memory;

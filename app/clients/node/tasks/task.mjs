@@ -496,7 +496,7 @@ export class Task {
         const usesTransaction = tx != null && !parts.fake;
         if (usesTransaction) {
             warnOfPool('tx', tx);
-            await addAllInTransaction(tx, this.name, items);
+            await addAllInTransaction(parts.callers, tx, this.name, items);
             return items.map((item) => ({ id: item.transactionId, duplicate: false }));
         }
         return this.#withQueue(parts, this.name, (broker) => addJobs(broker, this.name, items));

@@ -159,6 +159,7 @@ class BlockingCalls:
 
         Raises:
             TypeError, ValueError: An argument is wrong.
+            QueenError, OSError: With tenants, the broker has not named the caller's tenant.
             Exception: The driver's own error, if the database refuses the job.
         """
         call = self._calls.add_in_transaction(

@@ -45,7 +45,7 @@ class Callers:
         return self._with_fixed_token.setdefault(task, Caller(broker, self._memory, self._group))
 
     def for_transactions(self) -> Caller:
-        """An add in a transaction has no token."""
+        """Without tenants, an add in a transaction has no token."""
         return Caller(self._broker, self._memory, self._group)
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:

@@ -14,7 +14,8 @@ from .._http.shared_adds import Push
 from .._types import Added, Cursor, Flow, FlowStatus, Job, NewJob, Transaction
 from .core import Core, store
 from .input import camel_case, check_new_job, item_of, time_of, timer_of
-from .transactions import ignoring_tx, push_statement
+from .outbox import add_for_caller, push_of
+from .transactions import ignoring_tx
 
 # The pause between the polls of a wait. The broker answers at once if there is no such queue.
 MISSING_QUEUE_SECONDS = 0.25
@@ -159,16 +160,20 @@ class Calls:
 
         Raises:
             TypeError, ValueError: An argument is wrong.
+            QueenError, OSError: With tenants, the broker has not named the caller's tenant.
             Exception: The driver's own error, if the database refuses the job.
         """
         item = item_of(queue, payload, id, delay_seconds, run_at, unique_key, flow)
+        caller = None
         if self._core.is_fake:
             await self._push(queue, [item])
         else:
             async_form = "`await AsyncJobs().add_in_transaction(...)`"
-            await self._core.execute(cursor, push_statement(item), async_form)
-        # The caller's transaction must not wait for the broker.
-        self._core.callers.for_transactions().queues.check_in_background(queue)
+            caller = await add_for_caller(self._core, cursor, push_of(item), async_form)
+        if caller:  # Another thread would not have the caller's tenant.
+            await caller.queues.check(queue)
+        else:  # The caller's transaction must not wait for the broker.
+            self._core.callers.for_transactions().queues.check_in_background(queue)
         return str(item["transactionId"])
 
     async def debounce(

@@ -1,6 +1,5 @@
 """The state that a client shares with its tasks and workers."""
 
-import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -8,8 +7,6 @@ from .._http.broker import Broker
 from .._http.shared_adds import Push, send_push
 from .._types import Added
 from .callers import Callers
-from .database import execute
-from .transactions import Statement
 
 
 class Core:
@@ -28,17 +25,6 @@ class Core:
             yield
         finally:
             vars(self).update(own_state)
-
-    async def execute(self, target: object, statement: Statement, async_form: str) -> None:
-        """`async_form` names the call to use if a blocking client gets an async connection."""
-        result = execute(target, *statement)
-        if not inspect.isawaitable(result):
-            return
-        if self.broker.blocks:
-            if inspect.iscoroutine(result):
-                result.close()
-            raise TypeError(f"an async connection needs {async_form}")
-        await result
 
 
 async def store(broker: Broker, push: Push) -> list[Added]:

@@ -3,6 +3,7 @@
 import inspect
 import sys
 from collections.abc import Awaitable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 
@@ -29,16 +30,29 @@ def execute(target: Any, query: str, values: tuple[object, ...]) -> object:
 
 def first_value(target: Any, query: str, values: tuple[object, ...]) -> Any:
     """Runs a query with one row and one column. For an async target, it returns a coroutine."""
+    with reader_of(target) as reader:
+        result: Any = execute(reader, query, values)
+        if inspect.isawaitable(result):
+            return _await_value(result)
+        rows = reader if result is None else result  # A cursor of psycopg 2 returns nothing.
+        return _only_value(rows.fetchone())
+
+
+def reader_of(target: Any) -> AbstractContextManager[Any]:
+    """What runs a query, and keeps its rows until the end of the block."""
     target = _executor_of(target)
     needs_cursor = hasattr(target, "cursor") and not hasattr(target, "execute")
-    if needs_cursor:
-        with target.cursor() as cursor:
-            return first_value(cursor, query, values)
-    result: Any = execute(target, query, values)
-    if inspect.isawaitable(result):
-        return _await_value(result)
-    rows = target if result is None else result  # A cursor of psycopg 2 returns nothing.
-    return _only_value(rows.fetchone())
+    reader: AbstractContextManager[Any] = target.cursor() if needs_cursor else nullcontext(target)
+    return reader
+
+
+async def value_of(row: Any) -> object:
+    """Takes a row with one column, or a plain or async result that has one."""
+    if hasattr(row, "fetchone"):
+        row = row.fetchone()
+    if inspect.isawaitable(row):
+        row = await row
+    return _only_value(row)
 
 
 def _executor_of(target: Any) -> Any:
@@ -65,12 +79,7 @@ def _executor_of(target: Any) -> Any:
 
 
 async def _await_value(result: Awaitable[Any]) -> object:
-    row = await result
-    if hasattr(row, "fetchone"):
-        row = row.fetchone()
-    if inspect.isawaitable(row):
-        row = await row
-    return _only_value(row)
+    return await value_of(await result)
 
 
 def _only_value(row: Any) -> object:

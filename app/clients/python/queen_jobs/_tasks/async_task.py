@@ -10,7 +10,8 @@ from .._checks import check_names
 from .._client import queue_calls
 from .._client.core import store
 from .._client.input import check_new_job, headers_of, item_of, timer_of
-from .._client.transactions import add_statement, ignoring_tx
+from .._client.outbox import add_for_caller, add_of
+from .._client.transactions import ignoring_tx
 from .._http.broker import Broker
 from .._http.encoding import name_of, path_of, to_json
 from .._http.shared_adds import Push
@@ -446,7 +447,7 @@ class AsyncTask[T, **P, R](BaseTask[T, P, R]):
         if tx is None or self._core.is_fake:
             push = Push(self.name, items)
             return await self._with_queue(self.name, lambda broker: store(broker, push))
-        await self._core.execute(tx, add_statement(self.name, items), "a task of AsyncJobs")
+        await add_for_caller(self._core, tx, add_of(self.name, items), "a task of AsyncJobs")
         return [Added(item["transactionId"], False) for item in items]
 
 

@@ -13,6 +13,7 @@ from django.utils.timezone import get_default_timezone, is_naive, make_aware
 
 from .._http.encoding import to_json
 from .._jobs import core_of
+from ._deferring import deferred
 from ._framework import DjangoTask
 from ._queues import Queues
 from ._results import ENQUEUED_AT, RUN_AFTER, TaskResult, new_result, time_of, update
@@ -61,7 +62,8 @@ class Call:
             if will_commit and connection.commit_on_exit:
                 connection.on_commit(_CommitHook(self._result, send=None))
         elif will_commit:
-            connection.on_commit(_CommitHook(self._result, self._send))
+            send = deferred(core_of(self._queues.jobs).broker, self._send)
+            connection.on_commit(_CommitHook(self._result, send))
         else:
             self._send()
         return self._result
