@@ -72,6 +72,7 @@ static const struct {
     {SQLSTATE_SOURCE_FORBIDDEN, 403, "forbidden"},
     {SQLSTATE_HAS_READERS, 409, "has_readers"},
     {SQLSTATE_IGNORED_INPUT, 400, "ignored_input"},
+    {SQLSTATE_DELETES_UNREAD, 403, "forbidden"},
 };
 
 static void admin_refused(struct admin_call *call, const struct pg_outcome *outcome)

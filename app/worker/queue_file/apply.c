@@ -52,9 +52,9 @@ PG_STATEMENT(look_statement, "apply_look",
 
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
-                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)"
                        " with ordinality"),
-             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY);
+             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY, PG_BOOL);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 /* Encryption that an operator has turned on outlasts a definition. */
@@ -79,21 +79,21 @@ PG_STATEMENT(define_look_statement, "define_look",
     " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12) as n)"
 
 PG_STATEMENT(define_statement, "define_write",
-             DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ")"),
-             CONTENTS_TYPES);
+             DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", p_admin => $13)"),
+             CONTENTS_TYPES, PG_BOOL);
 
 #define WORKER_ROWS                                                                                \
-    DEFINE_ROWS("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", $13, $14)")
+    DEFINE_ROWS("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", $13, $14, $15)")
 
 PG_STATEMENT(worker_statement, "define_for_worker",
              WRITE_SQL(WORKER_ROWS " union all select *, 0 from queen.definitions_describe_v1($1)"),
-             CONTENTS_TYPES, PG_TEXT, PG_INT8);
+             CONTENTS_TYPES, PG_TEXT, PG_INT8, PG_BOOL);
 
 PG_STATEMENT(create_statement, "define_create",
-             WRITE_SQL("select * from queen.definitions_create_v1($1, $2, $3) with ordinality"
-                       " union all select *, 0 from queen.definitions_ordered_v1($1)"
+             WRITE_SQL("select * from queen.definitions_create_v1($1, $2, $3, p_admin => $4)"
+                       " with ordinality union all select *, 0 from queen.definitions_ordered_v1($1)"
                        " union all select *, 0 from queen.definitions_plain_v1($1, $2)"),
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BOOL);
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BOOL, PG_BOOL);
 
 /* The statements of a route. */
 struct apply_steps {
@@ -137,10 +137,16 @@ static void keys_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TEXT, file->schedule_count, file->schedules[i].key);
 }
 
+static void param_caller_may(struct pg_job *job, struct pg_params *params, enum access access)
+{
+    pg_param_bool(params, caller_may(scope_caller(apply_of(job)->admin.r), access));
+}
+
 static void create_build(struct pg_job *job, struct pg_params *params)
 {
     check_build(job, params);
-    pg_param_bool(params, caller_may(scope_caller(apply_of(job)->admin.r), ACCESS_READ_WRITE));
+    param_caller_may(job, params, ACCESS_READ_WRITE);
+    param_caller_may(job, params, ACCESS_ADMIN);
 }
 
 static void contents_build(struct pg_job *job, struct pg_params *params)
@@ -169,6 +175,13 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     pg_param_bool(params, apply->dry_run);
     PG_ARRAY(params, PG_TIMESTAMPTZ, apply->file.schedule_count,
              apply->file.schedules[i].same_us - CLOCK_PG_EPOCH_US);
+    param_caller_may(job, params, ACCESS_ADMIN);
+}
+
+static void define_build(struct pg_job *job, struct pg_params *params)
+{
+    contents_build(job, params);
+    param_caller_may(job, params, ACCESS_ADMIN);
 }
 
 static void worker_build(struct pg_job *job, struct pg_params *params)
@@ -177,6 +190,7 @@ static void worker_build(struct pg_job *job, struct pg_params *params)
     contents_build(job, params);
     pg_param_text(params, apply->worker);
     pg_param_int8(params, (int64_t)clock_mono_ms() - apply->worker_started_ms);
+    param_caller_may(job, params, ACCESS_ADMIN);
 }
 
 static bool row_is(const PGresult *r, int row, const char *kind)
@@ -441,7 +455,7 @@ void definitions_handle_apply(const struct route_call *c)
 {
     static const struct apply_steps steps = {{&define_check_statement, check_build},
                                              {&define_look_statement, keys_build},
-                                             {&define_statement, contents_build}};
+                                             {&define_statement, define_build}};
     definitions_start(apply_new(c, &steps), true);
 }
 

@@ -2,6 +2,7 @@
 #include "worker/sqs/queue_actions.h"
 
 #include "worker/access/audit.h"
+#include "worker/access/gate.h"
 #include "worker/call/confirm.h"
 #include "worker/control/queue_admin.h"
 #include "worker/sqs/answer.h"
@@ -18,8 +19,8 @@ PG_STATEMENT(create_statement, "sqs_queue_create",
              PG_TEXT, PG_TEXT);
 PG_STATEMENT(change_statement, "sqs_queue_change",
              "select " COLUMNS
-             " from queen.sqs_queue_change_v1($1, $2::jsonb, $3::jsonb, $4::jsonb)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
+             " from queen.sqs_queue_change_v1($1, $2::jsonb, $3::jsonb, $4::jsonb, $5 <> 0)",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4);
 
 /* By place in admin_call.text. */
 enum { QUEUE, ATTRIBUTES, TAGS, UNTAG };
@@ -116,6 +117,7 @@ static void change_by_field(struct sqs_call *call, const char *field, size_t pla
     }
     struct admin_call *admin =
         change_new(call, &change_statement, call->queue->stored, change_answer);
+    admin->number[0] = caller_may(scope_caller(call->r), ACCESS_ADMIN);
     if (sqs_queue_read_json(call, value, field, place == UNTAG ? JSON_ARRAY : JSON_OBJECT,
                             &admin->text[place]))
         change_start(admin);

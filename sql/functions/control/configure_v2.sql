@@ -3,7 +3,7 @@
 -- Parameters: p_queue  name ('' is allowed)
 --             p_body   the request: namespace, task, options (or the options at top level), mode,
 --                 override
---             p_admin  the caller may override the protection of a queue
+--             p_admin  the caller may override the protection of a queue, and delete messages
 --             p_literal  every option is meant, so configure_meant_v1 does not apply
 --             p_checked  as of reader_options_meant_v1
 -- Returns:    answer     of POST /api/v1/configure
@@ -26,7 +26,7 @@
 --             A protected queue keeps its options, unless an admin sends override. That may stand
 --             among the options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), queue_changes (insert), group_usage (read), those of
---             reader_configured_v1
+--             configure_loss_check_v1 and reader_configured_v1
 -- Locks, in order: those of reader_lock_v1, the queues row FOR UPDATE, those of
 --             reader_configured_v1
 create or replace function queen.configure_v2(
@@ -185,6 +185,9 @@ begin
         changed := '{}';
     else
         v_new_row := jsonb_populate_record(null::queen.queues, v_new);
+        if not p_admin then
+            perform queen.configure_loss_check_v1(v_old_row, v_new_row, changed);
+        end if;
         v_removals :=
             array(select queen.reader_removal_warnings_v1(v_old_row, v_new_row.reads_from));
         execute format(

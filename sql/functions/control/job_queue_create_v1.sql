@@ -3,10 +3,13 @@
 -- A bare job queue counts as missing, and keeps its jobs (job_queue_is_bare_v1).
 --
 -- Parameters: p_options  as they would be stored, without nulls
+--             p_admin    as of configure_v2
 -- Returns:    as configure_v2; no row if the queue exists
 -- Tables:     queue_definitions (insert), those of configure_v2
 -- Locks:      the new queues row, or that of a bare queue FOR UPDATE
-create or replace function queen.job_queue_create_v1(p_queue text, p_options jsonb default '{}')
+create or replace function queen.job_queue_create_v1(
+    p_queue text, p_options jsonb default '{}', p_admin boolean default false
+)
 returns table (changed text[], warnings jsonb)
 language plpgsql
 as $$
@@ -30,7 +33,7 @@ begin
         from queen.configure_v2(
             p_queue,
             jsonb_build_object('mode', v_mode, 'options', c_options),
-            p_admin => false,
+            p_admin,
             p_literal => true) as c;
     exception when duplicate_object then
         return;

@@ -1,11 +1,14 @@
 -- definition_options_merge_v1: merges a definition's options into its queue, and stores them.
 --
 -- Parameters: p_last  NULL = the queue has had no definition
+--             p_admin  as of configure_v2
 -- Returns:    as queues_apply_v1
+-- Algorithm:  a worker gets a warning instead of the refusal of configure_loss_check_v1, because it
+--             must start in order to run the jobs that stand in the way.
 -- Tables:     queue_definitions (update), those of configure_v2
 -- Locks:      the caller holds the queue
 create or replace function queen.definition_options_merge_v1(
-    p_queue queen.queues, p_last jsonb, p_new jsonb
+    p_queue queen.queues, p_last jsonb, p_new jsonb, p_admin boolean, p_of_worker boolean
 )
 returns table (kind text, subject text, old_value text, new_value text)
 language plpgsql
@@ -44,13 +47,21 @@ begin
     if v_changes is not null then
         -- A queue that a push or a pop has created has other defaults, which would look like an
         -- operator's values.
-        v_result := queen.configure_v2(
-            p_queue.name,
-            jsonb_build_object(
-                'mode', case when p_queue.unconfigured then 'replace' end,
-                'options', v_changes),
-            p_admin => false,
-            p_literal => true);
+        begin
+            v_result := queen.configure_v2(
+                p_queue.name,
+                jsonb_build_object(
+                    'mode', case when p_queue.unconfigured then 'replace' end,
+                    'options', v_changes),
+                p_admin,
+                p_literal => true);
+        exception when sqlstate '22L01' then
+            if not p_of_worker then
+                raise;
+            end if;
+            return query select 'warning', 'its options stay as they are: ' || sqlerrm, null, null;
+            return;
+        end;
         return query select 'warning', jsonb_array_elements_text(v_result.warnings), null, null;
         if p_queue.protected and v_result.warnings <> '[]' then
             return;

@@ -4,6 +4,7 @@
 --             p_worker     the id of the worker that sends them; NULL = they apply whichever
 --                 workers run
 --             p_uptime_ms  how long that worker has run
+--             p_admin      as of configure_v2
 -- Returns:    as queues_apply_v1
 -- Algorithm:  calls for one queue take turns. Otherwise one could hold a schedule that has just
 --             been created, and wait for the queue, which an earlier call holds that has not seen
@@ -16,7 +17,8 @@ create or replace function queen.definitions_apply_v1(
     p_options text[],
     p_schedules queen.defined_schedule[],
     p_worker text default null,
-    p_uptime_ms bigint default 0
+    p_uptime_ms bigint default 0,
+    p_admin boolean default false
 )
 returns table (
     queue_name text,
@@ -63,7 +65,7 @@ begin
     return query
     select *
     from queen.definitions_create_v1(
-        p_queues, p_options, p_may_configure => true, p_locks_all => true);
+        p_queues, p_options, p_may_configure => true, p_locks_all => true, p_admin => p_admin);
     -- Another call may have created one of them meanwhile.
     perform
     from queen.queues
@@ -108,7 +110,8 @@ begin
         from queen.definition_options_merge_v1(
             v_queue, v_last.options,
             queen.job_queue_options_v1()
-                || queen.queue_file_options_v1(queue_name, v_options)) as merged;
+                || queen.queue_file_options_v1(queue_name, v_options),
+            p_admin, p_of_worker => p_worker is not null) as merged;
         return query
         select queue_name, merged.kind, merged.subject,
                null as old_value,

@@ -4,12 +4,13 @@
 -- Parameters: p_options   from queue_file_options_v1
 --             p_is_new    the caller has just created it
 --             p_override  an admin has asked to change protected queues
+--             p_admin     as of configure_v2
 -- Returns:    as queues_apply_v1. A new queue has rows only for its own options.
 -- Raises:     SQLSTATE 42710 if the queue is protected
 -- Tables:     those of configure_v2
 -- Locks:      the caller holds the queue
 create or replace function queen.queue_apply_options_v1(
-    p_queue text, p_options jsonb, p_is_new boolean, p_override boolean
+    p_queue text, p_options jsonb, p_is_new boolean, p_override boolean, p_admin boolean
 )
 returns table (kind text, subject text, old_value text, new_value text)
 language plpgsql
@@ -40,7 +41,7 @@ begin
     from queen.configure_v2(
         p_queue,
         jsonb_build_object('mode', 'replace', 'override', true, 'options', v_resets || p_options),
-        true,
+        p_admin or v_old.protected is true, -- without p_override, a change is refused below
         p_literal => true,
         p_checked => true);
     if v_old.protected and not p_override and v_result.changed <> '{}' then

@@ -7,6 +7,7 @@
 --                 NULL. Only the caller can compare encrypted payloads.
 --             p_dry_run     everything is done and then rolled back
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
+--             p_admin       as of configure_v2
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
@@ -34,7 +35,8 @@ create or replace function queen.queues_apply_v1(
     p_matched_at timestamptz[],
     p_override boolean,
     p_dry_run boolean,
-    p_same_at timestamptz[]
+    p_same_at timestamptz[],
+    p_admin boolean default false
 )
 returns table (
     queue_name text,
@@ -100,7 +102,8 @@ begin
         return query
         select queue_name, change.*, null::queen.schedules as schedule
         from queen.queue_apply_options_v1(
-            queue_name, c_options[v_index], queue_name <> all (v_existing), p_override) as change;
+            queue_name, c_options[v_index], queue_name <> all (v_existing), p_override, p_admin
+        ) as change;
     end loop;
     v_configuring := null;
 

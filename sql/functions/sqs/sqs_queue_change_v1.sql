@@ -2,8 +2,9 @@
 -- stays.
 --
 -- Parameters: p_untag  an array of keys
+--             p_admin  as of configure_v2
 -- Returns:    as configure_v2
--- Raises:     22Q01 to 22Q05
+-- Raises:     22Q01 to 22Q05, 22L01
 -- Tables:     queues (update), those of configure_v2
 -- Locks:      the queues row FOR UPDATE
 create or replace function queen.sqs_queue_change_v1(
@@ -14,7 +15,8 @@ create or replace function queen.sqs_queue_change_v1(
     out answer jsonb,
     out warnings jsonb,
     out changed text[],
-    out weakened text[]
+    out weakened text[],
+    p_admin boolean default false
 )
 language plpgsql
 as $$
@@ -40,7 +42,7 @@ begin
     select *
     into answer, warnings, changed, weakened
     from queen.configure_v2(
-        p_queue, jsonb_build_object('options', v_options), false, p_literal => true);
+        p_queue, jsonb_build_object('options', v_options), p_admin, p_literal => true);
     if v_queue.protected
         and exists (
             select

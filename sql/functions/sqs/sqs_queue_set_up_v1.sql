@@ -69,7 +69,7 @@ begin
         jsonb_build_object(
             'mode', case when p_converts then 'replace' else 'create' end,
             'options', v_options),
-        false,
+        p_admin => true, -- the check above refuses a loss of messages to every role
         p_literal => true);
     warnings := warnings || v_notes;
     -- workers may have looked it up

@@ -15,3 +15,6 @@ export const storedQueueNames = async (instance, prefix) => JSON.parse(await ins
 export const protectQueue = (instance, queue) => instance.psql(`select queen.configure_v2(${literal(queue)}, '{"protected":true}', false)`);
 
 export const storedName = (instance, tenant, queue) => instance.psql(`select queen.name_stored_v1(${literal(tenant)}, ${literal(queue)})`);
+
+/* As if its first use had created it. */
+export const makeUnconfigured = (instance, queue) => instance.psql(`update queen.queues set unconfigured = true where name = ${literal(queue)}`);

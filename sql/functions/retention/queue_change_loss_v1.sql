@@ -1,0 +1,104 @@
+-- queue_change_loss_v1: the unread messages that a change of a queue's options would delete at once
+-- (README.md).
+--
+-- Parameters: p_old, p_new  the queue before and after the change
+-- Returns:    messages  in each partition, those that its slowest group has not finished
+--             is_exact  false if the queue is too large to tell, so the loss may be any number
+-- Algorithm:  only a limit that becomes stricter counts, so most changes read nothing.
+--             It reads up to c_most_partitions partitions. Unless a resting one has a backlog, it
+--             reads only the active ones.
+-- Tables:     log_partitions, log_segments, log_groups, log_jobs, those of queue_size_cutoff_v1,
+--             queue_rest_v1, log_active_v1, log_filled_v1 and groups_unfinished_v1 (read)
+-- Locks:      none
+create or replace function queen.queue_change_loss_v1(
+    p_old queen.queues, p_new queen.queues, out messages bigint, out is_exact boolean
+)
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off
+as $$
+declare
+    c_at_once constant interval := '1 minute';
+    c_most_partitions constant int := 2000;
+    c_most_copies constant int := 10000;
+    c_keep_last constant int := coalesce(p_new.retention_keep_last, 0);
+    c_spares_less constant boolean := c_keep_last < coalesce(p_old.retention_keep_last, 0);
+    c_age constant interval := queen.job_age_limit_v1(p_new);
+    c_bytes constant bigint := nullif(queen.queue_byte_limit_v1(p_new), 0);
+    c_ages_sooner constant boolean := (c_age >= queen.job_age_limit_v1(p_old)) is not true;
+    v_aged timestamptz;
+    v_cutoff timestamptz;
+    v_size_is_exact boolean := true;
+    v_ids uuid[];
+    v_copies bigint;
+begin
+    messages := 0;
+    is_exact := true;
+
+    -- 1. Find the time before which messages go.
+    if c_ages_sooner or c_spares_less then
+        v_aged := clock_timestamp() + c_at_once - c_age;
+    end if;
+    if c_bytes is not null
+        and (c_spares_less or queen.queue_byte_limit_v1(p_old) not between 1 and c_bytes)
+    then
+        select size.cutoff, size.is_exact
+        into v_cutoff, v_size_is_exact
+        from queen.queue_size_cutoff_v1(p_new) as size;
+    end if;
+    v_cutoff := greatest(v_cutoff, v_aged);
+    if v_cutoff is null then
+        return;
+    end if;
+
+    -- 2. Choose the partitions that have such messages, and may have a backlog.
+    if (select idle.pending > 0 from queen.queue_idle_v1(p_new.id) as idle)
+        or exists (select from queen.groups_idle_v1(p_new.id) as idle where idle.pending > 0)
+    then
+        v_ids := array(
+            select filled.id
+            from queen.log_filled_v1() as filled
+            where filled.queue_id = p_new.id and filled.oldest_live_at < v_cutoff
+            limit c_most_partitions + 1
+        );
+    else
+        v_ids := array(
+            select part.id
+            from queen.log_active_v1(p_new.id) as active,
+                 queen.log_partition_v1(active.id) as part
+            where part.oldest_live_at < v_cutoff
+            limit c_most_partitions + 1
+        );
+    end if;
+
+    -- 3. Count what their groups have not finished.
+    select coalesce(sum(unfinished.messages), 0)
+    into messages
+    from unnest(v_ids) as chosen (id)
+    cross join lateral queen.log_partition_v1(chosen.id) as part
+    left join lateral queen.log_head_v1(part.id, part.last_offset + 1 - c_keep_last) as kept on true
+    cross join lateral (
+        select max(lacking.messages) as messages
+        from queen.groups_unfinished_v1(
+            row(part.*),
+            least(queen.log_offset_at_v1(part.id, v_cutoff), kept.base_offset - 1)) as lacking
+    ) as unfinished;
+
+    -- 4. Add the open copies, which only an age limit deletes, and which nothing spares.
+    select count(*)
+    into v_copies
+    from (
+        select
+        from queen.log_groups reader
+        join queen.log_jobs job on job.group_id = reader.id
+        where c_ages_sooner
+          and reader.queue_id = p_new.id
+          and job.copied_at < v_aged
+          and job.due_at < 'infinity'
+        limit c_most_copies + 1
+    ) as copies;
+    messages := messages + v_copies;
+    is_exact := cardinality(v_ids) <= c_most_partitions
+        and v_copies <= c_most_copies
+        and (v_size_is_exact or messages = 0);
+end
+$$;
