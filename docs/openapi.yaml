@@ -1234,7 +1234,7 @@ paths:
         ## Protected queues
 
         Every `create()` of the JavaScript, Python and PHP clients sends `leaseTime`, `retryLimit`, `priority`, `delayedProcessing`, `windowBuffer`, `maxSize`,
-        `retentionSeconds`, `completedRetentionSeconds` and `encryptionEnabled`, even if the caller did not set them.
+        `retentionSeconds`, `completedRetentionSeconds` and `encryptionEnabled`, even if the caller did not set them. Such a call never turns encryption off.
 
         | Call on a protected queue | Result |
         |---|---|
@@ -1279,7 +1279,7 @@ paths:
                 mode:
                   type: string
                   enum: [merge, replace, create]
-                  description: replace resets the omitted options, except profile, paused, maxConcurrency, rateLimit, retentionBytes, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
+                  description: replace resets the omitted options, except encryptionEnabled, profile, paused, maxConcurrency, rateLimit, retentionBytes, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
       responses:

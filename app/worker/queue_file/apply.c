@@ -26,11 +26,16 @@
 
 #define UPTIME_MAX_MS INT64_C(1000000000000)
 
-PG_STATEMENT(
-    check_statement, "apply_check",
-    "select queen.queue_file_options_v1(u.name, u.options) @> '{\"encryptionEnabled\":true}',"
-    " clock_timestamp() from unnest($1, $2) as u (name, options)",
-    PG_TEXT_ARRAY, PG_TEXT_ARRAY);
+/* stays: when the stored encryption outlasts the options. */
+#define CHECK_SQL(stays)                                                                           \
+    "select (given.wanted or " stays " and"                                                        \
+    " (select q.encryption_enabled from queen.queues q where q.name = u.name)) is true,"           \
+    " clock_timestamp() from unnest($1, $2) as u (name, options), cast("                           \
+    "queen.queue_file_options_v1(u.name, u.options) -> 'encryptionEnabled' as boolean)"            \
+    " as given (wanted)"
+
+PG_STATEMENT(check_statement, "apply_check", CHECK_SQL("given.wanted is null"), PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY);
 enum { CHECK_ENCRYPTED, CHECK_NOW };
 
 PG_STATEMENT(look_statement, "apply_look",
@@ -58,12 +63,8 @@ PG_STATEMENT(write_statement, "apply_write",
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 /* Encryption that an operator has turned on outlasts a definition. */
-PG_STATEMENT(
-    define_check_statement, "define_check",
-    "select queen.queue_file_options_v1(u.name, u.options) @> '{\"encryptionEnabled\":true}'"
-    " or (select q.encryption_enabled from queen.queues q where q.name = u.name) is true,"
-    " clock_timestamp() from unnest($1, $2) as u (name, options)",
-    PG_TEXT_ARRAY, PG_TEXT_ARRAY);
+PG_STATEMENT(define_check_statement, "define_check", CHECK_SQL("true"), PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY);
 
 PG_STATEMENT(define_look_statement, "define_look",
              "select " SCHEDULE_COLUMNS " from (select g.* from unnest($1, $2) as u (queue, key),"

@@ -7,7 +7,7 @@
 struct file_queue {
     struct slice name; /* stored */
     struct json_value options, schedules;
-    bool encrypted; /* by these options; the caller sets it */
+    bool encrypted; /* once these options apply; the caller sets it */
 };
 
 struct file_schedule {

@@ -237,8 +237,8 @@ begin
         || to_jsonb(
             array(
                 select format(
-                    '%s stays %s: with a profile, the default that create() of a client sends '
-                    'does not change it; send it alone',
+                    '%s stays %s: the default that create() of a client sends does not change it; '
+                    'send it alone',
                     sent.key, answer -> 'options' -> sent.key)
                 from jsonb_each(v_sent) as sent
                 where not v_options ? sent.key and sent.value <> answer -> 'options' -> sent.key

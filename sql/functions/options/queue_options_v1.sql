@@ -145,8 +145,8 @@ as $$
          "description": "A pop can select queues by this label, which defaults to urgent for a queue named jobs.urgent."},
 
         {"option": "encryptionEnabled", "col": "encryption_enabled", "section": "Security",
-         "type": "boolean", "default": false,
-         "description": "Payloads are encrypted at rest, if the broker has a key."},
+         "type": "boolean", "default": false, "is_kept": true,
+         "description": "Payloads are encrypted at rest, and a host without a key refuses them."},
         {"option": "protected", "col": "protected", "section": "Security",
          "type": "boolean", "unset": false,
          "description": "Only an admin who sends override can change the options."},

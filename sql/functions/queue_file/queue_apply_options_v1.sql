@@ -1,5 +1,5 @@
 -- queue_apply_options_v1: gives a queue these options, and the defaults for all others. A pause
--- stays.
+-- stays, and so does encryption.
 --
 -- Parameters: p_options   from queue_file_options_v1
 --             p_is_new    the caller has just created it
@@ -35,7 +35,7 @@ begin
         case when o.option = 'profile' then nullif(queen.host_default_v1('profile'), 'none') end)
     into v_resets
     from queen.queue_options_v1() as o
-    where o.is_kept and o.option <> 'paused' or o.option = 'spread';
+    where o.is_kept and o.option not in ('paused', 'encryptionEnabled') or o.option = 'spread';
     select *
     into v_result
     from queen.configure_v2(

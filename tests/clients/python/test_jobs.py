@@ -9,7 +9,7 @@ from test_first_programs import Consuming
 class Jobs(Consuming):
     async def asyncSetUp(self):
         await super().asyncSetUp()
-        self.expected_warnings.add("completedRetentionSeconds stays 604800: with a profile, the default that create() of a client "
+        self.expected_warnings.add("completedRetentionSeconds stays 604800: the default that create() of a client "
                                    "sends does not change it; send it alone")
         await self.queue().config({"profile": "jobs", "retryDelay": 20, "retryBackoff": 2}).create()
         await self.queue().create()

@@ -45,8 +45,8 @@ describe('configure', { concurrency: 8 }, () => {
         assert.deepEqual((await c.queen.configure(queue, { ttl: 1 })).options, { ...OTHER, ttl: 1 });
         assert.deepEqual((await c.queen.configure(queue, { ttl: 2 }, { mode: 'merge' })).options, { ...OTHER, ttl: 2 });
         assert.deepEqual((await c.queen.configure(queue, { ttl: 3 }, { mode: null })).options, { ...OTHER, ttl: 3 });
-        assert.deepEqual((await c.queen.configure(queue, { priority: 5 }, { mode: 'replace' })).options, { ...DEFAULTS, priority: 5 });
-        assert.deepEqual(await stored(queue), { ...DEFAULTS, priority: 5 });
+        assert.deepEqual((await c.queen.configure(queue, { priority: 5 }, { mode: 'replace' })).options, { ...DEFAULTS, priority: 5, encryptionEnabled: true });
+        assert.deepEqual(await stored(queue), { ...DEFAULTS, priority: 5, encryptionEnabled: true });
     });
 
     it('replace of a new queue and merge of a new queue start from the defaults', async () => {

@@ -38,17 +38,18 @@ const audited = (queue) => c.instance.log('worker').split('\n').filter((line) =>
 describe('a call that weakens a queue', { concurrency: true }, () => {
     it('a bare create() is warned about and logged, once', async () => {
         const queue = await made(GUARDED);
-        const weakened = ['encryptionEnabled was turned off', 'retentionSeconds 900 is no longer in effect',
+        const weakened = ['retentionSeconds 900 is no longer in effect',
             'completedRetentionSeconds 60 is no longer in effect', 'maxSize 50 is no longer in effect'];
-        assert.deepEqual((await configure(service, queue, BARE)).all, weakened.map((text) => `queue "${queue}": ${text}`));
-        assert.deepEqual((await configure(service, queue, BARE)).all, []);
+        assert.deepEqual((await configure(service, queue, BARE)).warnings, weakened.map((text) => `queue Q: ${text}`));
+        assert.deepEqual((await configure(service, queue, BARE)).warnings, []);
         const [, line, ...more] = audited(queue);
         assert.deepEqual(more, []);
-        for (const field of ['count="4"', 'subject="shop"', 'address="127.0.0.1"', `weakened="${weakened.join('; ')}"`,
-            'changes="retentionSeconds,completedRetentionSeconds,encryptionEnabled,maxSize"']) assert.ok(line.includes(field), `${field} in ${line}`);
+        for (const field of ['count="3"', 'subject="shop"', 'address="127.0.0.1"', `weakened="${weakened.join('; ')}"`,
+            'changes="retentionSeconds,completedRetentionSeconds,maxSize"']) assert.ok(line.includes(field), `${field} in ${line}`);
     });
 
     for (const [before, change, warning, rest] of [
+        [{ encryptionEnabled: true }, { encryptionEnabled: false }, 'encryptionEnabled was turned off'],
         [RETAINED, { retentionEnabled: false }, 'retentionSeconds 900 is no longer in effect'],
         [RETAINED, {}, 'retentionSeconds 900 is no longer in effect', { mode: 'replace' }],
         [RETAINED, { retentionSeconds: 5 }, 'retentionSeconds was lowered from 900 to 5'],
