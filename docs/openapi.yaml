@@ -494,7 +494,7 @@ tags:
       A schedule from before encryption was enabled stays plain until its next tick or PUT. Only a host with the key fires that tick.
       After a key rotation, the next tick or PUT on such a host moves the schedule to the new key. So PUT schedules that fire rarely before you remove the old key.
 
-      A tick never decrypts a schedule. After you turn off a queue's encryption or run `queenctl forget-key`, its schedules and their new ticks stay encrypted until you PUT them again.
+      A tick never decrypts a schedule. After you turn off a queue's encryption, its schedules and their new ticks stay encrypted until you PUT them again.
       Do that before you remove the key, or consumers cannot read the ticks.
   - name: Reads without a lease
     description: |
@@ -1703,7 +1703,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:

@@ -4,6 +4,7 @@
 #include "base/sizing.h"
 #include "ctl/ctl.h"
 #include "ctl/doctor_commit.h"
+#include "ctl/keyless_queues.h"
 #include "ctl/migrate_privileges.h"
 #include "ctl/pg_environment.h"
 #include "ctl/pg_tools.h"
@@ -106,11 +107,13 @@ static const struct query_check durability = {
 static const struct query_check encryption = {
     .name = "encryption",
     .severity = SEVERITY_WARNING,
-    .sql = "select 'this database has been used with a key, and this host has none. It refuses"
-           " messages for encrypted queues and for all ephemeral queues. Set QUEEN_ENCRYPTION_KEY,"
-           " or run queenctl forget-key if no host has it any more.'"
+    .sql = "select 'this host has no key, so it refuses messages for encrypted queues. ' || advice"
+           " from (" KEYLESS_QUEUES_SQL ") as queues (advice) where not $1"
+           " union all select 'this database has been used with a key, and this host has none. It"
+           " refuses messages for all ephemeral queues. Set QUEEN_ENCRYPTION_KEY, or run queenctl"
+           " forget-key if no host has it any more.'"
            " where not $1 and queen.encryption_key_seen_v1()",
-    .fine = "this host has a key, or no host has had one",
+    .fine = "this host has a key, or needs none",
 };
 
 /* sync_state is NULL for a role without pg_read_all_stats. */

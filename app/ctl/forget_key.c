@@ -1,4 +1,4 @@
-/* queenctl forget-key: lets hosts without an encryption key write to encrypted queues again. */
+/* queenctl forget-key: lets hosts without an encryption key write to ephemeral queues again. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
 #include "ctl/local_audit.h"
@@ -30,6 +30,6 @@ int forget_key_command(const struct settings *settings, int argc, char **)
         (void)fprintf(stderr, "queenctl: %s\n", err.text);
         return CTL_FAILED;
     }
-    (void)puts("hosts without a key now store plain text, until a host with a key runs again");
+    (void)puts("hosts without a key now accept ephemeral messages, until a host with a key runs");
     return CTL_OK;
 }

@@ -319,7 +319,7 @@ static const struct command commands[] = {
      "Run once, as the schema's owner.",
      grant_command},
     {TASK_ACCESS, "forget-key", "",
-     "Let hosts without the key store plain text in encrypted queues.\n"
+     "Let hosts without the key store plain text in ephemeral queues.\n"
      "Run it after QUEEN_ENCRYPTION_KEY was removed from every host.",
      forget_key_command},
 };

@@ -6,6 +6,7 @@
 
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
+#include "ctl/keyless_queues.h"
 #include "ctl/migrate_functions.h"
 #include "ctl/migrate_hosts.h"
 #include "ctl/migrate_indexes.h"
@@ -256,11 +257,13 @@ static struct migration *migration_next(struct progress *p, bool after_functions
     return NULL;
 }
 
+/* The hosts come last, because deploy/upgrade.sh answers their refusal by stopping this one. */
 static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->hosts_checked =
-        p->hosts_checked || !p->shuts_out ||
-        (migrate_sqs_check(pg, p->indexes.settings, err) && hosts_check_revisions(pg, true, err));
+    p->hosts_checked = p->hosts_checked || !p->shuts_out ||
+                       (keyless_queues_check_upgrade(pg, p->indexes.settings, err) &&
+                        migrate_sqs_check(pg, p->indexes.settings, err) &&
+                        hosts_check_revisions(pg, true, err));
     return p->hosts_checked;
 }
 

@@ -28,7 +28,6 @@ enum {
     CLAIM_KEEPS_PARTITION,
     CLAIM_DEDUPS,
     CLAIM_ENCRYPTS,
-    CLAIM_NEEDS_KEY,
     CLAIM_ROOM,
     CLAIM_HAS_MORE,
     CLAIM_REACHED,
@@ -46,7 +45,7 @@ struct judge {
     struct slice reader; /* its stored name */
     struct where where;
     struct field partition_by;
-    bool has_partition_by, keeps_partition, dedups, dedups_by_message, encrypts, needs_key;
+    bool has_partition_by, keeps_partition, dedups, dedups_by_message, encrypts;
     int32_t spread;
     size_t room;                  /* for copies */
     struct where_message message; /* the one that is being judged */
@@ -73,8 +72,7 @@ static bool judge_read_rules(struct judge *judge, const PGresult *r, int row, st
     judge->keeps_partition = pg_get_bool(r, row, CLAIM_KEEPS_PARTITION);
     judge->dedups = pg_get_bool(r, row, CLAIM_DEDUPS);
     judge->dedups_by_message = pg_get_bool(r, row, CLAIM_DEDUPS_BY_MESSAGE);
-    judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS) && judge->cipher != NULL;
-    judge->needs_key = pg_get_bool(r, row, CLAIM_NEEDS_KEY);
+    judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS);
     judge->has_partition_by = !pg_is_null(r, row, CLAIM_PARTITION_BY);
     if (judge->has_partition_by &&
         !field_parse(pg_get_bytes(r, row, CLAIM_PARTITION_BY), arena, &judge->partition_by, err))
@@ -146,7 +144,7 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
         batch->left_out++;
         return true;
     }
-    if (judge->needs_key && judge->cipher == NULL) {
+    if (judge->encrypts && judge->cipher == NULL) {
         (void)err_set(&cause, "a host lacks the key to encrypt the copy");
         return judge_stop(judge, OBSTACLE_NO_KEY, offset, &cause);
     }

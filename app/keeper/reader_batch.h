@@ -8,7 +8,7 @@
 /* What reader_batch_judge() reads of reader_claim_v1. */
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
-    " condition, partition_by, spread, keeps_partition, dedups, encrypts, needs_key, room,"        \
+    " condition, partition_by, spread, keeps_partition, dedups, encrypts, room,"                   \
     " has_more, reached, dedups_by_message, condition_version"
 
 /* A leased partition of the source. */

@@ -18,13 +18,7 @@ $$;
 select is(pg_temp.waits('q', options::jsonb), waits, format('%s: %s', options, waits)) from (values
     ('{"maxSize": 5}', false), ('{"enforce": ["maxSize"]}', true), ('{"maxSize": 5}', false), ('{"maxSize": 6}', true), ('{"maxSize": 0}', false),
     ('{"leaseScope": "message"}', true), ('{"spread": 2}', true), ('{"spread": 2}', false), ('{"spread": 0}', true),
-    ('{"encryptionEnabled": true}', false)) as steps (options, waits);
-
-select from queen.queues_encrypted_v1(0);
-select ok(pg_temp.waits('q', '{}'), 'the first key changes an encrypted queue');
-select from queen.queues_encrypted_v1(0);
-select ok(not pg_temp.waits('q', '{}'), 'a later poll does not');
-select ok(pg_temp.waits('q', '{"encryptionEnabled": false}'), 'with a key, the end of encryption is a change');
+    ('{"encryptionEnabled": true}', true), ('{}', false), ('{"encryptionEnabled": false}', true)) as steps (options, waits);
 
 select from queen.configure_v2('abandoned', '{"spread": 2}', false);
 select queen.queue_changes_pending_v1('{abandoned}') as first \gset

@@ -72,7 +72,7 @@ select is(queen.schedules_summary_v1('q')::jsonb,
           '{"count":1,"capped":false,"paused":0,"nextAt":"2020-01-01T00:00:00.000000Z","overdue":1,"lastError":null,"fireEnabled":false}', 'and the summary says so');
 select queen.switches_set_v1(null, null, true) \g /dev/null
 select is((queen.schedules_next_v1(1000, false)).wait_us, 0::bigint, 'it is due once firing is on');
-select queen.queues_encrypted_v1(0), queen.log_queue_create_v1('{q}') \g /dev/null
+select queen.log_queue_create_v1('{q}') \g /dev/null
 update queen.queues set encryption_enabled = true;
 select is(fire(), '0', 'a plain tick is not stored once its queue is encrypted');
 update queen.queues set encryption_enabled = false;

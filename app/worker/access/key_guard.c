@@ -18,7 +18,7 @@ struct held_call {
 /* A poll that PostgreSQL refuses must not stop all writes, unless one might store plain text. */
 bool key_guard_can_decide(const struct worker *w, const struct request *r)
 {
-    return queue_lists_cover(w, r) || (queue_lists_refused(w) && !queue_list_key_is_elsewhere(w) &&
+    return queue_lists_cover(w, r) || (queue_lists_refused(w) && !queue_list_needs_key(w) &&
                                        queue_list_age(w->encrypted_queues) != LIST_UNREAD);
 }
 
@@ -47,12 +47,11 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
 void key_guard_answer(struct request *r, struct slice queue)
 {
     struct buf text = {0}, body = {0};
-    LOGGER_EVENT(LOGGER_ERROR, "encryption",
-                 "messages refused: set QUEEN_ENCRYPTION_KEY, or run queenctl forget-key",
+    LOGGER_EVENT(LOGGER_ERROR, "encryption", "messages refused: set QUEEN_ENCRYPTION_KEY",
                  {"queue", queue}, {"request_id", request_head(r)->id});
     buf_printf(&text,
                "queue \"%.*s\" is encrypted, and this host has no QUEEN_ENCRYPTION_KEY; nothing "
-               "was stored",
+               "was stored; set the key and reload",
                SLICE_ARGS(scope_plain_name(queue)));
     BUF_PUT_LITERAL(&body, "{\"error\":");
     json_write_string(&body, buf_slice(&text));
@@ -64,7 +63,7 @@ void key_guard_answer(struct request *r, struct slice queue)
 bool key_guard_objects(const struct worker *w, const struct request *r, struct slice queue,
                        struct slice stored)
 {
-    return queue_list_key_is_elsewhere(w) && !cipher_is_envelope(stored) &&
+    return !worker_has_key(w) && !cipher_is_envelope(stored) &&
            (queue_list_has(w->encrypted_queues, queue) || request_is_of_encrypted_task(r));
 }
 

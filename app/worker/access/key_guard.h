@@ -1,5 +1,5 @@
-/* Keeps a host without an encryption key from storing plain text in queues that other hosts
- * encrypt. Nothing is refused on a host with a key, or if no host has had one.
+/* Keeps a host without an encryption key from storing plain text in encrypted queues. Nothing is
+ * refused on a host with a key.
  *
  * A handler that stores messages waits until the worker can decide, in key_guard_await() or in a
  * push_gate. It then calls key_guard_refuses() for each message. A push cannot wait for a lost
@@ -30,7 +30,8 @@ void key_guard_answer(struct request *r, struct slice queue);
 [[nodiscard]] bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
                                      struct slice stored);
 
-/* The same for an ephemeral queue. A host with a key encrypts all of those. */
+/* The same for an ephemeral queue. A host with a key encrypts all of those, so they count as
+ * encrypted once any host has had one. */
 [[nodiscard]] bool key_guard_refuses_ephemeral(struct worker *w, struct request *r,
                                                struct slice queue);
 

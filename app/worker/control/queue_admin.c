@@ -30,9 +30,6 @@ enum {
     CONFIGURE_CHANGE_COUNT,
     CONFIGURE_CHANGES,
     CONFIGURE_WEAKENED,
-    CONFIGURE_ENCRYPTED,
-    CONFIGURE_ENCRYPTION_CHANGED,
-    CONFIGURE_KEY_SEEN,
     CONFIGURE_PAUSED,
     CONFIGURE_PENDING,
 };
@@ -79,19 +76,8 @@ struct slice configure_report(struct admin_call *call, const PGresult *r, struct
         wake_readers(call->w);
     configure_audit(call, r);
     configure_warn(call->r, pg_get_bytes(r, 0, CONFIGURE_WARNINGS));
-    bool encrypted = pg_get_bool(r, 0, CONFIGURE_ENCRYPTED);
-    bool key_in_use = worker_has_key(call->w) || pg_get_bool(r, 0, CONFIGURE_KEY_SEEN);
-    if (encrypted && !worker_has_key(call->w))
-        request_warn(call->r,
-                     "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: nothing is encrypted%s",
-                     key_in_use ? " on this host, so it refuses messages for the queue" : "");
-    struct slice pending = pg_get_bytes(r, 0, CONFIGURE_PENDING);
-    /* SQL records no change of encryption before the first poll of a worker with a key. */
-    if (pending.n == 0 && worker_has_key(call->w) && !pg_get_bool(r, 0, CONFIGURE_KEY_SEEN) &&
-        (encrypted || pg_get_bool(r, 0, CONFIGURE_ENCRYPTION_CHANGED)))
-        pending = SLICE_LITERAL("{}");
     buf_put_slice(body, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
-    return pending;
+    return pg_get_bytes(r, 0, CONFIGURE_PENDING);
 }
 
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)

@@ -12,8 +12,6 @@ void queue_handle_delete(const struct route_call *c);
 #define CONFIGURE_COLUMNS                                                                          \
     "answer::text, warnings::text, cardinality(changed)"                                           \
     ", array_to_string(changed, ','), array_to_string(weakened, '; ')"                             \
-    ", answer -> 'options' -> 'encryptionEnabled' = 'true'"                                        \
-    ", 'encryptionEnabled' = any (changed), queen.encryption_key_seen_v1()"                        \
     ", case when 'paused' = any (changed)"                                                         \
     " then coalesce(answer -> 'options' ->> 'paused', 'false') else '' end"                        \
     ", coalesce(queen.queue_changes_pending_v1(array[$1])::text, '')"

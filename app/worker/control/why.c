@@ -12,10 +12,13 @@ enum {
     WHY_MAX_BYTES = 16 << 20, /* beyond this size, an answer gives only the place of each head */
 };
 
-PG_STATEMENT(why_statement, "why_queue",
-             "select entry, head, created_at, base_offset, blob"
-             " from queen.why_queue_v1($1, $2, $3, $4, $5, $6 <> 0, $7 <> 0, $8)",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_TEXT);
+#define WHY_SQL(has_key)                                                                           \
+    "select entry, head, created_at, base_offset, blob"                                            \
+    " from queen.why_queue_v1($1, $2, $3, $4, $5, $6 <> 0, $7 <> 0, $8, " has_key ")"
+#define WHY_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_TEXT
+
+PG_STATEMENT(keyed_statement, "why_queue", WHY_SQL("true"), WHY_TYPES);
+PG_STATEMENT(keyless_statement, "why_queue_keyless", WHY_SQL("false"), WHY_TYPES);
 
 enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB };
 
@@ -70,7 +73,8 @@ static int why_render(struct admin_call *call, const PGresult *r, struct buf *bo
 void why_handle(const struct route_call *c)
 {
     static const char *const filters[] = {"consumerGroup", "partition", "cause"};
-    struct report *report = report_new(c->w, c->r, &why_statement);
+    struct report *report =
+        report_new(c->w, c->r, worker_has_key(c->w) ? &keyed_statement : &keyless_statement);
     report->call.render = why_render;
     report_flag(report, "deleteMetadata", true, 2);
     report_flag(report, "byCause", false, 3);

@@ -215,5 +215,10 @@ enum queue_list_age queue_list_age(const struct queue_list *list)
 
 bool queue_list_key_is_elsewhere(const struct worker *w)
 {
-    return !worker_has_key(w) && w->encrypted_queues->digest != 0; /* see queues_need_key_v1 */
+    return !worker_has_key(w) && (w->encrypted_queues->digest & 1) != 0; /* queues_need_key_v1 */
+}
+
+bool queue_list_needs_key(const struct worker *w)
+{
+    return !worker_has_key(w) && w->encrypted_queues->digest != 0;
 }

@@ -43,4 +43,7 @@ enum queue_list_age queue_list_age(const struct queue_list *list);
 /* On a worker without an encryption key: whether the last answer said that some host has one. */
 bool queue_list_key_is_elsewhere(const struct worker *w);
 
+/* The same, or that some queue is encrypted. */
+bool queue_list_needs_key(const struct worker *w);
+
 #endif

@@ -80,7 +80,8 @@ PG_STATEMENT(define_look_statement, "define_look",
     " from unnest($3, $4, $5, $6, $7, $8, $9, $10, $11, $12) as n)"
 
 PG_STATEMENT(define_statement, "define_write",
-             DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES ", p_admin => $13)"),
+             DEFINE_SQL("queen.definitions_apply_v1($1, $2, " DEFINED_SCHEDULES
+                        ", p_admin => $13)"),
              CONTENTS_TYPES, PG_BOOL);
 
 #define WORKER_ROWS                                                                                \
@@ -90,11 +91,12 @@ PG_STATEMENT(worker_statement, "define_for_worker",
              WRITE_SQL(WORKER_ROWS " union all select *, 0 from queen.definitions_describe_v1($1)"),
              CONTENTS_TYPES, PG_TEXT, PG_INT8, PG_BOOL);
 
-PG_STATEMENT(create_statement, "define_create",
-             WRITE_SQL("select * from queen.definitions_create_v1($1, $2, $3, p_admin => $4)"
-                       " with ordinality union all select *, 0 from queen.definitions_ordered_v1($1)"
-                       " union all select *, 0 from queen.definitions_plain_v1($1, $2)"),
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BOOL, PG_BOOL);
+PG_STATEMENT(
+    create_statement, "define_create",
+    WRITE_SQL("select * from queen.definitions_create_v1($1, $2, $3, p_admin => $4)"
+              " with ordinality union all select *, 0 from queen.definitions_ordered_v1($1)"
+              " union all select *, 0 from queen.definitions_plain_v1($1, $2)"),
+    PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BOOL, PG_BOOL);
 
 /* The statements of a route. */
 struct apply_steps {
@@ -358,22 +360,19 @@ static int check_render(struct admin_call *call, const PGresult *r, struct buf *
 {
     struct apply_call *apply = apply_of(&call->pg.job);
     struct contents *file = &apply->file;
-    for (int row = 0; row < PQntuples(r); row++) {
+    for (int row = 0; row < PQntuples(r); row++)
         file->queues[row].encrypted = pg_get_bool(r, row, CHECK_ENCRYPTED);
-        if (file->queues[row].encrypted && !worker_has_key(call->w))
-            request_warn(
-                call->r,
-                "encryptionEnabled needs QUEEN_ENCRYPTION_KEY: this host encrypts nothing");
-    }
     for (size_t i = 0; i < file->schedule_count; i++) {
         struct file_schedule *schedule = &file->schedules[i];
         const struct file_queue *queue = schedule->queue;
         const struct payload payload = {.content = schedule->def.json,
                                         .encrypted = queue->encrypted,
                                         .attributes = schedule->def.attributes};
-        /* As for an ephemeral queue, the worker's list does not say that it is encrypted. */
-        if (queue->encrypted && key_guard_refuses_ephemeral(call->w, call->r, queue->name))
+        /* The worker's list does not have a queue that this call encrypts. */
+        if (queue->encrypted && !worker_has_key(call->w)) {
+            key_guard_answer(call->r, queue->name);
             return 0;
+        }
         schedule->earliest = pg_get_time_us(r, 0, CHECK_NOW) / SECOND_US;
         schedule->stored = payload_copy(call->w, request_arena(call->r), queue->name, &payload);
     }

@@ -39,7 +39,7 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
 function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, schedules, options, queue: other }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
-    return notice(isAlarm({ state }) || state === 'expired_unread' ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
+    return notice(isAlarm({ state }) || ['expired_unread', 'no_key'].includes(state) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
         state === 'no_retry_pause' && options && configurable && action('Add a pause', () => addRetryPause(queue, options)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
@@ -55,7 +55,7 @@ function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowK
 }
 
 /** @param {{state: string}} finding */
-const isUrgent = (finding) => stopsJobs(finding) || ['expired_unread', 'no_retry_pause'].includes(finding.state);
+const isUrgent = (finding) => stopsJobs(finding) || ['expired_unread', 'no_key', 'no_retry_pause'].includes(finding.state);
 
 /** The findings that stop or lose its jobs, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
 export function queueAlarms(queue, tab) {

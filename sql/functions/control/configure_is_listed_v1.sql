@@ -3,8 +3,8 @@
 --
 -- Parameters: p_is_new  the queue did not exist, so workers have assumed spread_default_v1
 -- Algorithm:  a worker that still knows a removed maxSize does no harm, because the database
---             decides. Without a key, nothing is encrypted.
--- Tables:     system_state (read)
+--             decides.
+-- Tables:     none
 -- Locks:      none
 create or replace function queen.configure_is_listed_v1(
     p_old queen.queues, p_new queen.queues, p_is_new boolean
@@ -20,5 +20,5 @@ as $$
     or (queen.queue_is_limited_v1(p_new.max_size, p_new.enforce)
         and not (p_new.max_size = p_old.max_size
                  and queen.queue_is_limited_v1(p_old.max_size, p_old.enforce)))
-    or (p_new.encryption_enabled <> p_old.encryption_enabled and queen.encryption_key_seen_v1());
+    or p_new.encryption_enabled <> p_old.encryption_enabled;
 $$;

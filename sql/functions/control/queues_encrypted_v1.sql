@@ -6,8 +6,7 @@
 --             with one NULL if the list is empty
 -- Algorithm:  in every release, only workers with a key call this. So the first call records that a
 --             key is in use.
---             That changes every encrypted queue for the workers without a key.
--- Tables:     queues (read), system_state (read, insert), queue_changes (insert)
+-- Tables:     queues (read), system_state (read, insert)
 -- Locks:      the new row of system_state, once
 create or replace function queen.queues_encrypted_v1(p_digest bigint)
 returns table (digest bigint, name text)
@@ -19,9 +18,6 @@ begin
         values ('encryption_key', '{}')
         on conflict
         do nothing;
-        perform queen.queue_change_add_v1(q.name)
-        from queen.queues q
-        where found and q.encryption_enabled;
     end if;
     return query
     select d.digest, q.name

@@ -6,7 +6,7 @@
 -- Returns:    at most one row, with these columns of job_attempts. The caller inserts it, and trims
 --             if that is due.
 -- Algorithm:  a result in plain text is dropped where a payload would be refused (key_guard.h).
--- Tables:     system_state, log_segments (read)
+-- Tables:     log_segments (read)
 -- Locks:      the caller holds the row
 create or replace function queen.job_attempt_entry_v1(
     p_queue queen.queues,
@@ -39,10 +39,7 @@ as $$
            queen.job_attempt_hash_v1(coalesce(p_job.hash, p_hash)),
            p_outcome, left(p_error, 2000),
            case
-               when p_queue.encryption_enabled
-                   and substr(p_result, 1, 1) <> e'\\x01'
-                   and queen.encryption_key_seen_v1()
-                   then ''
+               when p_queue.encryption_enabled and substr(p_result, 1, 1) <> e'\\x01' then ''
                else p_result
            end,
            coalesce(

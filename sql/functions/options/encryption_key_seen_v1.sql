@@ -1,5 +1,6 @@
 -- encryption_key_seen_v1: whether a host with an encryption key has used this database.
 --
+-- A host without a key then refuses ephemeral messages, which no option marks as encrypted.
 -- It stays true while those hosts are down. Only `queenctl forget-key` ends it.
 -- Tables:     system_state (read)
 -- Locks:      none

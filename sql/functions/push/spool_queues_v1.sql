@@ -2,10 +2,10 @@
 -- yet.
 --
 -- Returns:    a row for each element, in their order.
---             needs_key: some host encrypts it
+--             needs_key: it is encrypted
 --             dedups: it has a dedup window
 --             is_ordered: it exists, and is no job queue
--- Tables:     system_state, queues (read)
+-- Tables:     queues (read)
 -- Locks:      none
 create or replace function queen.spool_queues_v1(p_queues text[])
 returns table (needs_key boolean, spread int, dedups boolean, is_ordered boolean)

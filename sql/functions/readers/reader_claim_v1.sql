@@ -7,7 +7,7 @@
 --             segment, by partition and offset, and a last row about the reader:
 --             spread           as spread_in_effect_v1
 --             keeps_partition  a copy goes to the partition of the same name
---             encrypts, needs_key  the reader has encryptionEnabled, and some host has a key
+--             encrypts         the reader has encryptionEnabled
 --             room             copies that maxSize allows, up to p_messages; with 0, nothing was
 --                              claimed
 --             has_more         another claim may get more at once
@@ -44,7 +44,6 @@ returns table (
     keeps_partition boolean,
     dedups boolean,
     encrypts boolean,
-    needs_key boolean,
     room int,
     has_more boolean,
     reached bigint,
@@ -123,7 +122,6 @@ begin
            nullif(queues.reads_partition_by, 'same'), target.spread,
            queen.reader_keeps_partition_v1(queues),
            queues.dedup_window_seconds > 0, queues.encryption_enabled,
-           queues.encryption_enabled and queen.encryption_key_seen_v1(),
            greatest(v_room, 0)::int,
            v_has_more or v_messages >= p_messages or v_partitions >= p_partitions,
            v_reached, (queues.reads_dedup_by = 'message') is true, link.condition_version

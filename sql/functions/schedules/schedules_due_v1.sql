@@ -8,7 +8,7 @@
 --             its queue is encrypted
 -- Algorithm:  earliest first, passing over locked rows. At most 64 KiB of messages, or one larger,
 --             for the reasons in log_timers_fire_v2.
--- Tables:     schedules, queues, system_state (read)
+-- Tables:     schedules, queues (read)
 -- Locks:      rows of schedules, never waiting
 create or replace function queen.schedules_due_v1(
     p_limit int, p_from timestamptz, p_has_key boolean
@@ -31,7 +31,6 @@ as $$
 #variable_conflict use_column
 declare
     c_now constant timestamptz := clock_timestamp();
-    c_key_seen constant boolean := queen.encryption_key_seen_v1();
     c_frame_bytes constant int := 64; -- beside the key and the payload
 begin
     return query
@@ -62,8 +61,7 @@ begin
     )
     select d.queue, d.key, d.version::text::bigint, d.cron, d.timezone, d.every_seconds, d.next_at,
            c_now, d.payload,
-           c_key_seen
-           and exists (select from queen.queues_need_key_among_v1(array[d.queue collate "default"]))
+           exists (select from queen.queues_need_key_among_v1(array[d.queue collate "default"]))
     from (
         select x.*, sum(x.size) over (order by x.visible_at, x.queue, x.key) as upto from due x
     ) as d

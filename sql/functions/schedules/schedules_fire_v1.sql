@@ -11,7 +11,7 @@
 -- Algorithm:  passes over a schedule that has fired, changed or gone since it was read, and over a
 --             plain tick whose queue has become encrypted. A tick that would overlap the last one
 --             only advances its schedule.
--- Tables:     schedules (update), queues, system_state (read), those of log_timers_store_v1
+-- Tables:     schedules (update), queues (read), those of log_timers_store_v1
 -- Locks, in order: rows of schedules (never waiting), those of log_timers_store_v1
 create or replace function queen.schedules_fire_v1(
     p_counts int[],

@@ -128,7 +128,7 @@ begin
 
     -- 6. Leave the queue as it is, and warn where it differs from what was asked for.
     perform queen.sqs_tags_check_v1(p_tags), queen.await_standby_v1();
-    answer := '{"options": {"encryptionEnabled": false}}';
+    answer := '{}';
     warnings := case
         when coalesce(v_queue.sqs -> 'tags', '{}') @> p_tags then '[]'
         else '["tags were ignored, because the queue exists; use TagQueue"]'

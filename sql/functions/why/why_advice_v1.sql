@@ -102,6 +102,10 @@ as $$
             'The queue holds as many pending messages as maxSize allows, '
             'so pushes are refused with 429.',
             'Get the group that holds the queue back moving, or raise maxSize.'),
+           ('no_key',
+            'The queue is encrypted and this host has no key, so it refuses pushes with 503.',
+            'Set QUEEN_ENCRYPTION_KEY on every host and reload, '
+            'or set encryptionEnabled to false.'),
            ('no_consumer',
             'Messages are overdue or were deleted unread by an age or size limit, '
             'and no consumer is subscribed to this queue.',

@@ -8,6 +8,7 @@
 --             p_by_cause            p_limit and p_offset apply to each cause, and the summary lists
 --                                   the causes. A cause is a name in why_advice_v1.
 --             p_cause               with p_by_cause, selects the entries of one cause; '' = all
+--             p_has_key             the host that answers has an encryption key
 -- Returns:    no row if the queue does not exist. Otherwise the summary, then a row for each cursor
 --             with unread messages, and for each open job or retry.
 --             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL
@@ -32,7 +33,8 @@ create or replace function queen.why_queue_v1(
     p_offset int,
     p_metadata boolean,
     p_by_cause boolean,
-    p_cause text
+    p_cause text,
+    p_has_key boolean default true
 )
 returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
 language plpgsql stable
@@ -101,7 +103,8 @@ begin
     -- 3. Read the limits and findings of the whole queue.
     summary as materialized (
         select *
-        from queen.why_summary_v1(v_queue, exists (select from cursors where cursors.retrying > 0))
+        from queen.why_summary_v1(
+            v_queue, exists (select from cursors where cursors.retrying > 0), p_has_key)
     ),
     -- 4. Collect the figures of the groups.
     counted as (

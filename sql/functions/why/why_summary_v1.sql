@@ -1,6 +1,7 @@
 -- why_summary_v1: the limits that are in effect on a queue, and what concerns the queue as a whole.
 --
 -- Parameters: p_retries  some retry waits
+--             p_has_key  as of why_queue_v1
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused,
 --             starved, no_worker, worker_stuck, no_retry_pause, and expired_unread and
@@ -10,7 +11,7 @@
 --             schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(
-    p_queue queen.queues, p_retries boolean
+    p_queue queen.queues, p_retries boolean, p_has_key boolean default true
 )
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
 language sql stable
@@ -29,6 +30,9 @@ as $$
                    from queen.why_advice_v1() as a
                    where a.state in (
                              case when s.is_full then 'full' end,
+                             case
+                                 when p_queue.encryption_enabled and not p_has_key then 'no_key'
+                             end,
                              case when p_queue.paused then 'paused' end,
                              case
                                  when (s.schedules ->> 'overdue')::int > 0 then 'schedules_overdue'

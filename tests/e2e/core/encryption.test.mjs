@@ -261,10 +261,6 @@ test('a missing or wrong key fails the pop and consumes nothing; an old key read
         const [listed] = (await second.get(`/api/v1/messages?queue=${queue}`)).json.messages;
         assert.equal(listed.data, null);
         assert.match(listed.decryptionError, /QUEEN_ENCRYPTION_KEY/);
-        if (key !== '') continue;
-        const answer = await second.post('/api/v1/configure', { queue: unique(), options: { encryptionEnabled: true } });
-        assert.equal(answer.status, 200);
-        assert.match(answer.headers['queen-warning'], /nothing is encrypted/);
     }
 
     const readable = unique();

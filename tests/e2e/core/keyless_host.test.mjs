@@ -1,4 +1,4 @@
-// A host without an encryption key, on a database that a host with a key uses. The tests run in order.
+// A host without an encryption key, first alone and then beside a host with a key. The tests run in order.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -10,11 +10,13 @@ import { ephemeralPayloads } from '../../lib/internals/ephemeral.mjs';
 import { storedDeadLetters } from '../../lib/internals/letters.mjs';
 import { STOP_QUEUE_READS } from '../../lib/internals/log_locks.mjs';
 import { appendedCount, storedPartitions } from '../../lib/internals/partitions.mjs';
+import { lastObstacle } from '../../lib/internals/readers.mjs';
 import { timerCount } from '../../lib/internals/timers.mjs';
 import { assertError, Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const KEY = { QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) };
 const SECRET = 'secret', PLAIN = 'plain';
+const SCHEDULE = { everySeconds: 3600, payload: 1 };
 
 let keyed;
 async function stopKeyed() {
@@ -29,7 +31,8 @@ const post = (route, body) => c.queen.post(`/api/v1/${route}`, body);
 const push = (queue, more) => c.queen.pushItems([{ queue, payload: 'text', ...more }]);
 const timer = (queue) => ({ op: 'schedule', queue, timerKey: unique(), txn: unique(), delayMs: 3600000, payload: Buffer.from('1').toString('base64') });
 const messages = async (queue) => (await c.queen.get(`/api/v1/messages?queue=${queue}`)).json.messages;
-const refusing = () => until(async () => (await push(SECRET)).status === 503, 'the host refuses');
+const pushEphemeral = () => post('ephemeral/push', { queue: SECRET, messages: [{ payload: 1 }] });
+const refusingEphemeral = () => until(async () => (await pushEphemeral()).status === 503, 'the host refuses ephemeral messages');
 const written = () => Promise.all([appendedCount, timerCount, storedDeadLetters, ephemeralPayloads].map((read) => read(c.instance)));
 const hasPartition = async (wanted) => (await storedPartitions(c.instance)).some(({ name }) => name === wanted);
 
@@ -45,20 +48,19 @@ async function restartWorker() {
     await until(async () => (await c.queen.get('/api/v1/whoami')).status === 200, 'a new worker serves');
 }
 
-it('while no host has a key, an encrypted queue takes plain text and configure warns', async () => {
-    const answer = await post('configure', { queue: SECRET, options: { encryptionEnabled: true } });
-    assert.match(answer.headers['queen-warning'], /nothing is encrypted$/);
+it('configure accepts encryptionEnabled without a key, and the next push is refused', async () => {
     for (const queue of [SECRET, PLAIN]) {
         for (const id of ['a', 'b', 'c']) {
             await until(async () => (await push(queue, { transactionId: id })).json[0].status !== 'buffered', 'the push is stored');
             await (await c.queen.take(queue, [id])).ack([[id, 'dlq']]);
         }
     }
+    const answer = await post('configure', { queue: SECRET, options: { encryptionEnabled: true } });
+    assert.deepEqual([answer.status, answer.headers['queen-warning']], [200, undefined]);
+    assertRefused(await push(SECRET), 'push');
 });
 
-it('once a host has a key, every way of storing plain text is refused whole', async () => {
-    keyed = new Queen(await startInstance({ workers: 1, env: { ...KEY, QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen` } }));
-    await refusing();
+it('every way of storing plain text is refused whole', async () => {
     const { partitionId } = (await messages(PLAIN))[0];
     const { query_id } = (await c.queen.post('/streams/v1/queries', { name: 'q', source_queue: PLAIN, config_hash: 'h' })).json;
     const cycle = (item) => c.queen.post('/streams/v1/cycle', { query_id, partition_id: partitionId, consumer_group: 'g', push_items: [item] });
@@ -76,16 +78,52 @@ it('once a host has a key, every way of storing plain text is refused whole', as
         replay: async (queue) => post(`dlq/${(await letter(PLAIN)).id}/replay`, { queue }),
         retry: (queue) => letter(queue).then((m) => post(`messages/${m.partitionId}/${m.transactionId}/retry`, {})),
         bulkReplay: (queue) => post('dlq/replay', { queue }),
+        delayedPush: (queue) => push(queue, { delaySeconds: 3600 }),
+        schedule: (queue) => c.queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: JSON.stringify(SCHEDULE) }),
+        queueFile: (queue) => post('apply', { queues: { [queue]: { schedules: { k: SCHEDULE } } } }),
+        definition: (queue) => post('definitions', { queues: { [queue]: { schedules: { k: SCHEDULE } } } }),
     };
     const before = await written();
     for (const [name, way] of Object.entries(ways)) assertRefused(await way(SECRET), name);
-    assertRefused(await post('ephemeral/push', { queue: SECRET, messages: [{ payload: 1 }] }), 'ephemeral');
     await assert.rejects(c.instance.psql(`select queen.push('${SECRET}', null, '1')`), /is encrypted/);
     assert.deepEqual(await written(), before);
     for (const [name, way] of Object.entries(ways)) {
         const answer = await way(PLAIN);
         assert.ok(answer.status < 300 && answer.json.success !== false, `${name}: ${answer.text}`);
     }
+});
+
+it("a job's progress and result, and a reader's copies, are not stored as plain text", async () => {
+    await c.queen.configure('jobs', { profile: 'jobs' });
+    await c.queen.push('jobs', ['job']);
+    const [job] = (await c.queen.pop('jobs')).json.messages;
+    await Promise.all([c.queen.configure('jobs', { encryptionEnabled: true }), c.queen.configure('reader', { from: PLAIN, encryptionEnabled: true })]);
+    const progress = await post('jobs/jobs/job/progress', { leaseId: job.leaseId, progress: 'text' });
+    assert.equal(progress.json.code, 'encryption_key_missing', progress.text);
+    const { transactionId, partitionId, leaseId } = job;
+    assert.equal((await post('ack', { transactionId, partitionId, leaseId, status: 'completed', result: 'in plain text' })).json[0].success, true);
+    assert.doesNotMatch((await c.queen.get('/api/v1/jobs/jobs/job')).text, /in plain text/);
+    await push(PLAIN);
+    await until(async () => (await lastObstacle(c.instance, 'reader')).startsWith('no_key'), 'the reader waits for a key');
+    assert.deepEqual(await messages('reader'), []);
+    await Promise.all(['jobs', 'reader'].map((queue) => c.queen.delete(queue)));
+});
+
+it('the start, doctor and why name the queue and the remedy', async () => {
+    for (const command of ['migrate', 'doctor']) {
+        assert.match(await c.instance.queenctl(command).catch((error) => error.message), /warning: encryption: .*QUEEN_ENCRYPTION_KEY.*encryptionEnabled.*"secret"/);
+    }
+    const finding = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json.findings.find(({ state }) => state === 'no_key');
+    assert.match((await finding(SECRET)).remedy, /QUEEN_ENCRYPTION_KEY/);
+    assert.equal(await finding(PLAIN), undefined);
+});
+
+it('ephemeral queues work until a host has a key', async () => {
+    assert.equal((await pushEphemeral()).status, 201);
+    keyed = new Queen(await startInstance({ workers: 1, env: { ...KEY, QUEEN_DATABASE_URL: `host=${c.instance.runDir}/postgres user=queen dbname=queen` } }));
+    await refusingEphemeral();
+    assertRefused(await pushEphemeral(), 'ephemeral');
+    assert.doesNotMatch((await keyed.get(`/api/v1/resources/queues/${SECRET}/why`)).text, /no_key/);
 });
 
 it('encrypted messages are copied and timers are cancelled without the key', async () => {
@@ -100,7 +138,7 @@ it('the refusal begins and ends with the answer of configure, on either host', a
     assert.equal((await push('late')).status, 503);
     await c.queen.configure('late', { encryptionEnabled: false });
     assert.equal((await push('late')).status, 201);
-    assert.match((await post('configure', { queue: 'late', options: { encryptionEnabled: true } })).headers['queen-warning'], /refuses messages/);
+    await c.queen.configure('late', { encryptionEnabled: true });
     assert.equal((await push('late')).status, 503);
 });
 
@@ -119,14 +157,15 @@ it('a new worker stores nothing before it knows, although the host with the key 
     assertRefused(await scheduling, 'timer');
 });
 
-it('the start and doctor warn until queenctl forget-key ends the refusal, and the upgrade finds a key by its messages', async () => {
+it('queenctl forget-key ends the refusal of ephemeral messages only, and the upgrade finds a key by its messages', async () => {
     const warns = async (command) => /warning: encryption: .*ephemeral.*forget-key/.test(await c.instance.queenctl(command).catch((error) => error.message));
     assert.deepEqual([await warns('migrate'), await warns('doctor')], [true, true]);
     await c.instance.queenctl('forget-key');
     assert.deepEqual([await warns('migrate'), await warns('doctor')], [false, false]);
-    await until(async () => (await push(SECRET)).status === 201, 'the host stores plain text');
+    await until(async () => (await pushEphemeral()).status === 201, 'the host stores ephemeral messages');
+    assertRefused(await push(SECRET), 'push');
     await c.instance.psql(fs.readFileSync(path.join(checkout, 'sql/migrations/0311_encryption_key.sql'), 'utf8'));
-    await refusing();
+    await refusingEphemeral();
 });
 
 it('what is spooled in an outage enters an encrypted queue only encrypted, and holds up no other queue', async () => {
@@ -159,7 +198,7 @@ it('a worker that has never reached the database answers as one that lost it', a
     Object.assign(env, { QUEEN_ENCRYPTION_KEY: '', QUEEN_REQUEST_TIMEOUT_MS: '1000' });
     await c.instance.up();
     await c.instance.queenctl('forget-key');
-    await until(async () => (await push(SECRET)).json[0]?.status === 'queued', 'the host stores plain text');
+    await until(async () => (await push(PLAIN)).json[0]?.status === 'queued', 'the host stores a push');
     await run(path.join(checkout, 'deploy/private-postgres.sh'), ['stop', runDir], { env });
     await until(async () => (await c.queen.get('/health')).status === 503, 'the host has lost the database');
     const id = '01900000-0000-7000-8000-000000000000';

@@ -7,7 +7,7 @@ import { passTime } from '../../lib/internals/workers.mjs';
 import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
 
-const c = useQueen();
+const c = useQueen({ env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
 const HEARTBEAT_SECONDS = 10;
 const HOURLY = { everySeconds: 3600, payload: 1 };
 const OLD = { options: { retryLimit: 1 }, schedules: { both: HOURLY } };
