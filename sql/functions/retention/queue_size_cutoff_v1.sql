@@ -12,7 +12,6 @@ create or replace function queen.queue_size_cutoff_v1(
     p_queue queen.queues, out cutoff timestamptz, out is_exact boolean
 )
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_most_segments constant int := 20000;
