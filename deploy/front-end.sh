@@ -10,8 +10,13 @@ PATH=$PATH:/usr/sbin:/sbin
 templates=$(realpath "${0%/*}/nginx")
 run=$QUEEN_RUN_DIR
 staging=$run/nginx/next
-port=${QUEEN_PORT:-6632} bind=${QUEEN_BIND:-}
+port=${QUEEN_PORT:-6632} bind=${QUEEN_BIND:-127.0.0.1}
 certificate=${QUEEN_TLS_CERTIFICATE:-} key=${QUEEN_TLS_KEY:-}
+# It has another name in a run directory.
+queenctl=${0%/*}/queenctl.program
+[ -x "$queenctl" ] || queenctl=${0%/*}/queenctl
+# No public DNS serves the names below the last two. The first two spare most requests the template's expression.
+LOCAL_NAMES=(127.0.0.1 localhost '*.localhost' '*.internal')
 RESERVED_OPEN_FILES=256 # of a worker, beside its clients (app/worker/main.c)
 MOST_OPEN_FILES=20000   # of an nginx process, which allocates all its connections at its start
 MOST_PROCESSES=64       # of nginx; each holds a descriptor for every other one
@@ -36,11 +41,17 @@ least() {
     echo $((result < 1 ? 1 : result))
 }
 
-# Counted by queenctl, which has another name in a run directory. Without it, a CPU quota is not seen.
+# Without queenctl, a CPU quota is not seen.
 count_cores() {
-    local program=${0%/*}/queenctl.program
-    [ -x "$program" ] || program=${0%/*}/queenctl
-    "$program" resources 2>/dev/null | sed -n 's/^cores //p' || nproc
+    "$queenctl" resources 2>/dev/null | sed -n 's/^cores //p' || nproc
+}
+
+# Sets host_names: those that nginx serves besides IP addresses and names without a dot. Empty if it serves all.
+find_host_names() {
+    local listed=''
+    [ ! -x "$queenctl" ] || listed=$("$queenctl" config --host-names)
+    host_names=''
+    [ "$listed" = '*' ] || host_names=$(printf '%s\n' "${LOCAL_NAMES[@]}" "${listed,,}" | sort -u | xargs)
 }
 
 # Sets processes, nofile, connections, kept and requests. Requests at a time are limited to what both
@@ -92,6 +103,7 @@ find_features() {
     for module in proxy uwsgi scgi; do
         [[ $built == *--without-http_${module}_module* ]] || features+=("${module^^}")
     done
+    if [ -n "$host_names" ]; then features+=(NAMES); fi
     if [ -n "$certificate" ]; then features+=(TLS); fi
     # nginx 1.25.1 replaced the parameter http2 of listen by a directive.
     ssl=' ssl http2'
@@ -109,9 +121,9 @@ find_features() {
 listen_lines() {
     local address addresses separator=''
     IFS=, read -ra addresses <<<"$bind"
-    for address in "${addresses[@]:-}"; do
+    for address in "${addresses[@]}"; do
         [[ $address != *:* ]] || address="[$address]"
-        printf '%s\\1%s\\2' "$separator" "${address:+$address:}$port${certificate:+$ssl}"
+        printf '%s\\1%s\\2' "$separator" "$address:$port${certificate:+$ssl}"
         separator='\n'
     done
 }
@@ -123,12 +135,13 @@ render() {
     check_settings
     size_limits
     share_requests
+    find_host_names
     find_features
     [ -z "$certificate" ] || checksum=$(cksum <"$certificate")
     mkdir -p "$1/nginx" "$run/log" "$run/nginx/marks"
     sed -e "$(printf 's/^@%s?//;' "${features[@]}")" -e '/^@[A-Z0-9_]*?/d' \
         -e "s|@RUN@|$run|g; s|@PORT@|$port|g; s|@NOFILE@|$nofile|g; s|@CONNECTIONS@|$connections|g" \
-        -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g" \
+        -e "s|@PROCESSES@|$processes|; s|@MAX_BODY@|$body|g; s|@READ_TIMEOUT@|$timeout|g; s|@HOST_NAMES@|$host_names|" \
         -e "s|@UPLOADS@|$((24 * processes))|; s|@CLASS@|$class|; s|@UNSETTLED@|$((class + spare))|; s|@REQUESTS@|$requests|" \
         -e "s|^\(.*\)@LISTEN@@SSL@\(.*\)|$(listen_lines)|; s|@CERTIFICATE@|$certificate|; s|@KEY@|$key|; s|@CHECKSUM@|$checksum|" \
         -e "s|@RATE@|${QUEEN_RATE_LIMIT:-}|; s|@BURST@|${QUEEN_RATE_BURST:-100}|; s|@LOG_FORMAT@|${QUEEN_LOG_FORMAT:-text}|" \

@@ -350,7 +350,8 @@ restore() {
     refuse_running
     installed || copy_programs
     prepare_tools restore_conclude
-    settings_check "$(installed && echo "$here/queenctl" || echo "$RUN/bin/queenctl.program")" --values-only || die "a setting is wrong"
+    # A restore listens nowhere.
+    QUEEN_NGINX=false settings_check "$(installed && echo "$here/queenctl" || echo "$RUN/bin/queenctl.program")" --values-only || die "a setting is wrong"
     [ ! -d "$archive" ] || dump_base_backup
     ! cluster_is_needed || start_cluster "$place" ||
         die "the private PostgreSQL does not start. To restore into a new cluster, move $RUN/postgres/data away." \

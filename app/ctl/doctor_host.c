@@ -1,6 +1,7 @@
 /* The checks of this host: upgrade, processes, file limits, the socket, disk space, the port. */
 #include "ctl/doctor_host.h"
 
+#include "base/exposure.h"
 #include "base/run_file.h"
 #include "base/settings_file.h"
 #include "ctl/ctl.h"
@@ -229,19 +230,17 @@ static void authentication_check(struct findings *f, const struct settings *s)
 {
     struct err err;
     f->check = "authentication";
-    if (s->jwt_enabled && !security_check_jwks(s, &err))
+    if (!security_check_addresses(s, &err) || (s->jwt_enabled && !security_check_jwks(s, &err)))
         finding(f, SEVERITY_ERROR, "%s", err.text);
     else if (s->jwt_enabled)
         finding(f, SEVERITY_OK, "requests need a token");
-    else if (!s->nginx)
-        finding(f, SEVERITY_WARNING,
-                "off. Set JWT_ENABLED=true, unless your nginx restricts access.");
-    else if (security_is_loopback(s->bind))
+    else if (exposure_is_chosen(s))
+        finding(f, SEVERITY_OK, "off, because JWT_ENABLED is false");
+    else if (s->nginx)
         finding(f, SEVERITY_OK, "off, and port %s is on loopback only", s->port);
     else
         finding(f, SEVERITY_WARNING,
-                "anyone who reaches port %s can read and delete everything. %s.", s->port,
-                security_port_advice(s).text);
+                "off. Set JWT_SECRET, or JWT_ENABLED=false if your nginx restricts access.");
 }
 
 static void address_check(struct findings *f, const struct settings *s)

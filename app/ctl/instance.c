@@ -102,7 +102,8 @@ int check_command(const struct settings *settings, int argc, char **argv)
         return failed(&err);
     settings_warn(settings, print_warning);
     settings_names_check(print_warning);
-    if (!preflight_values(settings, &err) || !security_check_keys(settings, &err))
+    if (!preflight_values(settings, &err) || !security_check_keys(settings, &err) ||
+        !security_check_addresses(settings, &err))
         return failed(&err);
     security_warn(settings, print_warning);
     if (!values_only && !preflight_host(settings, print_warning, &err))

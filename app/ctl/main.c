@@ -1,5 +1,6 @@
 /* queenctl: the operator's tool. The table of commands, and the help text made from it. */
 #include "base/cgroup.h"
+#include "base/exposure.h"
 #include "base/logger.h"
 #include "base/program.h"
 #include "base/sizing.h"
@@ -76,11 +77,14 @@ static int shm_remove_command(const struct settings *settings, int argc, char **
 
 static int config_command(const struct settings *settings, int argc, char **argv)
 {
-    if (!at_most("--markdown", argc, argv))
-        return CTL_USAGE;
     struct buf out = {0};
-    settings_describe(settings, argc == 2, &out);
-    bool done = fwrite(out.p, 1, out.n, stdout) == out.n && fflush(stdout) == 0;
+    if (at_most("--markdown", argc, argv))
+        settings_describe(settings, argc == 2, &out);
+    else if (at_most("--host-names", argc, argv))
+        exposure_host_names(settings, &out);
+    else
+        return CTL_USAGE;
+    bool done = (out.n == 0 || fwrite(out.p, 1, out.n, stdout) == out.n) && fflush(stdout) == 0;
     buf_free(&out);
     return done ? CTL_OK : CTL_FAILED;
 }
@@ -275,7 +279,9 @@ static const struct command commands[] = {
      "Check that this host has the encryption keys of a backup.\n"
      "It reads the output of pg_restore --file=- BACKUP from stdin.",
      check_keys_command},
-    {TASK_CHECK, "config", "[--markdown]", "Show the effective settings, or their reference table.",
+    {TASK_CHECK, "config", "[--markdown | --host-names]",
+     "Show the effective settings, or their reference table.\n"
+     "--host-names lists what the bundled nginx serves besides the local names; * is any name.",
      config_command},
     {TASK_CHECK, "resources", "", "Show the cores and the memory that decide the default sizes.",
      resources_command},

@@ -16,6 +16,7 @@
 enum {
     PORT_MAX = 65535,
     FRONT_REQUESTS_MAX = 65535, /* the largest limit_conn that nginx accepts */
+    HOST_NAME_BYTES = 253,      /* the longest name in the DNS */
     OPTIONS_MAX = 128,          /* well above the number of libpq's options */
 };
 
@@ -37,6 +38,29 @@ static bool check_front_path(const char *name, const char *path, struct err *err
            err_set(err, "%s: an absolute path of letters, digits and ._+@=,- is needed", name);
 }
 
+/* A name goes into nginx's server_name, which gives other characters a meaning. */
+static bool is_host_name(struct slice name)
+{
+    if (slice_is(name, "*"))
+        return true;
+    if (strncmp(name.p, "*.", 2) == 0)
+        name = (struct slice){name.p + 2, name.n - 2};
+    return name.n > 0 && name.n <= HOST_NAME_BYTES &&
+           strspn(name.p, ALPHANUMERIC "._-") == name.n && name.p[0] != '.' &&
+           name.p[name.n - 1] != '.' && memmem(name.p, name.n, "..", 2) == nullptr;
+}
+
+static bool check_host_names(const char *list, struct err *err)
+{
+    for (struct slice name; settings_list_next(&list, &name);)
+        if (!is_host_name(name))
+            return err_set(err,
+                           "QUEEN_HOST_NAMES: \"%.*s\" is not a name such as mq.example.com or "
+                           "*.example.com, without a port",
+                           SLICE_ARGS(name));
+    return true;
+}
+
 static bool check_front(const struct settings *s, struct err *err)
 {
     if (!is_unset_or_count(s->port, PORT_MAX))
@@ -52,7 +76,8 @@ static bool check_front(const struct settings *s, struct err *err)
     if ((*s->tls_certificate == '\0') != (*s->tls_key == '\0'))
         return err_set(err, "%s=: TLS needs a file here too",
                        *s->tls_key == '\0' ? "QUEEN_TLS_KEY" : "QUEEN_TLS_CERTIFICATE");
-    return check_front_path("QUEEN_SOCKET", s->socket, err) &&
+    return check_host_names(s->host_names, err) &&
+           check_front_path("QUEEN_SOCKET", s->socket, err) &&
            check_front_path("QUEEN_TLS_CERTIFICATE", s->tls_certificate, err) &&
            check_front_path("QUEEN_TLS_KEY", s->tls_key, err);
 }

@@ -26,19 +26,30 @@ static bool process_maps(pid_t pid, const char *segment)
     return found;
 }
 
-static struct upgrade upgrade_of_segment(const char *segment)
+/* Notes the processes that use the segment in `upgrade`. False if there is none. */
+static bool upgrade_of_segment(const char *segment, struct upgrade *upgrade)
 {
-    struct upgrade upgrade = {0};
+    bool found = false;
     DIR *processes = opendir("/proc");
     if (processes == NULL)
-        return upgrade;
+        return false;
     for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-        if (pid > 0 && process_maps(pid, segment))
-            upgrade_note(&upgrade, pid);
+        if (pid > 0 && process_maps(pid, segment)) {
+            upgrade_note(upgrade, pid);
+            found = true;
+        }
     }
     (void)closedir(processes);
-    return upgrade;
+    return found;
+}
+
+bool upgrade_instance_runs(const struct settings *settings)
+{
+    char segment[SHM_NAME_SIZE];
+    struct upgrade upgrade = {};
+    struct err err;
+    return shm_name(settings, segment, &err) && upgrade_of_segment(segment, &upgrade);
 }
 
 static const char *upgrade_advice(const char *segment)
@@ -54,9 +65,9 @@ static const char *upgrade_advice(const char *segment)
 bool upgrade_check(const struct settings *settings, struct err *err)
 {
     char segment[SHM_NAME_SIZE];
-    if (!shm_name(settings, segment, err))
-        return true; /* without a run directory, nothing runs */
-    struct upgrade upgrade = upgrade_of_segment(segment);
+    struct upgrade upgrade = {};
+    if (!shm_name(settings, segment, err) || !upgrade_of_segment(segment, &upgrade))
+        return true; /* nothing runs */
     struct buf names = {0};
     for (size_t i = 0; i < UPGRADE_PROGRAMS; i++)
         if (upgrade_lacks(&upgrade, i))

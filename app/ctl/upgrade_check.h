@@ -9,4 +9,7 @@
  * It attaches no shared memory, because that of another release may have another layout. */
 [[nodiscard]] bool upgrade_check(const struct settings *settings, struct err *err);
 
+/* Whether any process of the instance runs, of whatever release. */
+bool upgrade_instance_runs(const struct settings *settings);
+
 #endif

@@ -1,6 +1,7 @@
 /* The address and the end of the listening socket. */
 #include "fcgi/listener.h"
 
+#include "base/exposure.h"
 #include "base/logger.h"
 #include "base/run_file.h"
 
@@ -30,6 +31,13 @@ static bool listener_address(char text[PATH_MAX])
         return false;
     (void)snprintf(text, PATH_MAX, "%s:%s", host, port);
     return true;
+}
+
+bool listener_check(const struct settings *s, struct err *err)
+{
+    char text[PATH_MAX];
+    return exposure_check_bind(s, err) &&
+           (!listener_address(text) || exposure_check_socket(s, text, err));
 }
 
 void listener_record(const struct settings *s)

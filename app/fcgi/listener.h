@@ -4,6 +4,9 @@
 
 #include "base/settings.h"
 
+/* Refuses to serve without tokens if strangers could reach this socket or the bundled nginx. */
+[[nodiscard]] bool listener_check(const struct settings *s, struct err *err);
+
 /* Writes its address to the run directory, because only spawn-fcgi's arguments may have named it.
  */
 void listener_record(const struct settings *s);

@@ -307,7 +307,8 @@ int main(int argc, char **argv)
     (void)prctl(PR_SET_NAME, "queen-worker"); /* the pool may have started it by a descriptor */
     logger_init("queen-worker", LOGGER_INFO);
     int signals = signals_open(0);
-    if (!logger_load_settings(&p.w.settings, &err) || !worker_start(&p, &err) ||
+    if (!logger_load_settings(&p.w.settings, &err) || !listener_check(&p.w.settings, &err) ||
+        !worker_start(&p, &err) ||
         !loop_watch(p.w.loop, &p.signals, signals, EPOLLIN, worker_signal, &err)) {
         logger_error("worker", "cannot start: %s", err.text);
         return EXIT_FAILURE;

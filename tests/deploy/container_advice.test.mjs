@@ -34,7 +34,7 @@ for (const command of ['check', 'doctor']) {
         const open = { QUEEN_BIND: '0.0.0.0', QUEEN_PORT: '7000' };
         const output = await outputOf(command, { ...open, ...IN_CONTAINER });
         assert.match(output, /-p 127\.0\.0\.1:7000:7000/);
-        assert.doesNotMatch(output, /QUEEN_BIND|QUEEN_IN_CONTAINER/);
+        assert.doesNotMatch(output, /QUEEN_BIND=127|QUEEN_IN_CONTAINER/);
         assert.match(await outputOf(command, open), /QUEEN_BIND=127\.0\.0\.1/);
     });
 

@@ -63,7 +63,7 @@ describe('queen platform', { timeout: 300000 }, () => {
         const check = (QUEEN_BIND) => run(script, ['platform', 'sh', '-c', '"$0" check 2>&1', `${instance.runDir}/bin/queenctl.program`], { env: { ...instance.env, QUEEN_BIND } });
         for (const wrong of [',', '::1,', '::1,::1', '::1,:::']) await assert.rejects(check(wrong), /QUEEN_BIND/);
         assert.doesNotMatch(await check('127.0.0.1,::1'), /JWT_ENABLED/);
-        assert.match(await check('127.0.0.1,::'), /JWT_ENABLED/);
+        await assert.rejects(check('127.0.0.1,::'), /JWT_ENABLED/);
     });
 
     it('serves a mixed load and queenctl, and is refused no connection', async () => {

@@ -260,10 +260,3 @@ test('bad key material is named at start', () => {
         }
     }
 });
-
-test('an address beyond loopback without authentication causes a warning', () => {
-    const warns = (env) => /without authentication/.test(spawnSync(path.join(checkout, 'build/bin/queenctl'), ['check'], { env }).stderr);
-    for (const QUEEN_BIND of ['', '0.0.0.0', '::', '192.0.2.1']) assert.ok(warns({ QUEEN_BIND }), QUEEN_BIND);
-    for (const QUEEN_BIND of ['127.0.0.1', '127.1.2.3', '::1', 'localhost']) assert.ok(!warns({ QUEEN_BIND }), QUEEN_BIND);
-    assert.ok(!warns({ JWT_ENABLED: 'true', JWT_SECRET: SECRET }));
-});

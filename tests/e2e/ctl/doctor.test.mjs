@@ -43,7 +43,7 @@ describe('queenctl doctor', () => {
 
     it('reports settings that do not fit, and what is not running', async () => {
         const output = await doctorWith({ QUEEN_BIND: '0.0.0.0', QUEEN_WORKERS: '50', QUEEN_DISK_HIGH_PCT: '0' });
-        for (const pattern of [/warning: authentication: .*JWT_ENABLED/, /warning: connections: .*max_connections/, /warning: disk space: /, /error: +processes: .*no instance/, /error: +socket: /]) {
+        for (const pattern of [/error: +authentication: .*JWT_ENABLED/, /warning: connections: .*max_connections/, /warning: disk space: /, /error: +processes: .*no instance/, /error: +socket: /]) {
             assert.match(output, pattern);
         }
         assert.match(await doctorWith({}, { port: await freePort() }), /error: +database: .*QUEEN_DATABASE_URL/);

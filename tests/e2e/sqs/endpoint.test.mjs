@@ -57,8 +57,8 @@ describe('a queue', () => {
     it('has a URL with the host of the request, and both of its addresses survive any native name', async () => {
         const name = `${unique()} a/b:c%41?é`;
         assert.equal((await c.queen.post('/api/v1/configure', { queue: name, options: { profile: 'jobs' } })).status, 200);
-        const { QueueUrl } = await c.sqs.ok('GetQueueUrl', { QueueName: name }, { headers: { Host: 'mq.example.test:81' } });
-        assert.equal(QueueUrl, `http://mq.example.test:81/000000000000/${encodeURIComponent(name)}`);
+        const { QueueUrl } = await c.sqs.ok('GetQueueUrl', { QueueName: name }, { headers: { Host: 'mq.example.internal:81' } });
+        assert.equal(QueueUrl, `http://mq.example.internal:81/000000000000/${encodeURIComponent(name)}`);
         const { QueueArn } = (await c.sqs.ok('GetQueueAttributes', { QueueUrl, AttributeNames: ['QueueArn'] })).Attributes;
         assert.equal(QueueArn, `arn:aws:sqs:us-east-1:000000000000:${encodeURIComponent(name)}`);
         await c.sqs.ok('SendMessage', { QueueUrl: QueueArn, MessageBody: 'a' });
