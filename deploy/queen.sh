@@ -224,6 +224,14 @@ check_database() {
         die "this instance used another PostgreSQL last time: set QUEEN_DATABASE_URL again, or remove $RUN/environment for a private one"
 }
 
+# Before 2.0.0, a checkout listened on all addresses by default. Only then did its nginx.conf have a port without an address.
+check_former_address() {
+    [ -z "$QUEEN_BIND" ] && bundled_nginx_wanted && grep -qsE '^ *listen [0-9]+ ' "$RUN/nginx.conf" || return 0
+    die "this instance has listened on all addresses, but the default is now 127.0.0.1. Nothing was changed." \
+        "Stop it if it runs ($command down), and start it once with QUEEN_BIND=127.0.0.1." \
+        "If other hosts use it, always start it with QUEEN_BIND=0.0.0.0, and with JWT_SECRET or JWT_ENABLED=false"
+}
+
 cluster_is_needed() {
     private_cluster_wanted && ! "$here/private-postgres.sh" status "$place" >/dev/null
 }
@@ -351,6 +359,7 @@ start() {
     check_settings
     place_make "$place"
     lock
+    check_former_address
     started_here=yes stopping=
     if [ -n "$(processes_of "$RUN/log/")" ]; then
         if (adopt_address && supervised); then
@@ -475,7 +484,9 @@ reload() {
     place_find "$place" || die "no instance in $place"
     lock
     [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: $command down, then $command up"
+    (adopt_address && check_former_address)
     (refuse_changed_environment)
+    installed || check_with_new_build
     copy_programs
     if installed; then
         instance_queenctl reload

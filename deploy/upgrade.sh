@@ -53,7 +53,7 @@ reload_programs() {
     fi
     echo "$said" >&2
     [[ $said != *'not reloaded: queenctl migrate failed'* ]] || migration_failed "$said"
-    [[ $said != *'not reloaded: front-end.sh check failed'* ]] || die "$KEPT_RUNNING"
+    [[ ! $said =~ 'not reloaded: '(queenctl|front-end.sh)' check failed' ]] || die "$KEPT_RUNNING"
     return 1
 }
 
@@ -62,7 +62,21 @@ restart_is_unfinished() {
     [ -e "$RUN/$RESTART_MARKER" ] && { [ "$starter" = nobody ] || processes_of "$RUN/log/" >/dev/null; }
 }
 
+# For a checkout, before its programs are replaced: the new build checks the settings as the pool has them.
+check_with_new_build() {
+    local said code=0
+    put_program queenctl.next <"$programs/queenctl"
+    # shellcheck disable=SC2016
+    said=$(as_user env -i PATH="$PATH" HOME="${HOME:-}" bash -c '. "$0/environment" && exec "$0/bin/queenctl.next" check' "$RUN" 2>&1) || code=$?
+    remove "$RUN/bin/queenctl.next"
+    [ $code -ne 0 ] || return 0
+    echo "$said" >&2
+    die "nothing was changed. Correct the settings file and run $upgrade_command, or change the environment with make down and make up"
+}
+
+# The start gets this command's environment, which may have more settings than the instance had.
 restart_by_script() {
+    check_settings
     as_user touch "$RUN/$RESTART_MARKER"
     echo "restarting; if this fails or is interrupted, run $(installed && echo queen upgrade again || echo make up)"
     (adopt_address && stop)
@@ -106,7 +120,11 @@ upgrade() {
         restart_by_script
         return
     fi
-    if [ "$starter" = nobody ] || reload_programs; then return 0; fi
+    if [ "$starter" = nobody ]; then
+        settings_refuse_wrong "$programs/queenctl" "$place"
+        return
+    fi
+    ! reload_programs || return 0
     echo "Queen needs a restart to finish the upgrade." >&2
     settings_refuse_wrong "$programs/queenctl" "$place"
     [ "$starter" != script ] || refuse_other_environment

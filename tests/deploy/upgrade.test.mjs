@@ -104,6 +104,21 @@ it('shows an upgrade that a wrong setting has stopped, which only warns in a pac
     assert.match(await outcome(['queen', 'status']), /upgrade: NOT finished.*\nexit 4/);
 });
 
+it('names a refused setting also if Queen is stopped, or was started with it in the environment', async (t) => {
+    const file = `${prefix}/etc/queen/queen.env`, settings = fs.readFileSync(file);
+    t.after(async () => {
+        fs.writeFileSync(file, settings);
+        await queen('down');
+        await queen('up');
+    });
+    await queen('down');
+    assert.match(await outcome(['queen', 'upgrade'], { QUEEN_BIND: '0.0.0.0' }), /JWT_ENABLED=false[^]*exit 1/);
+    fs.appendFileSync(file, `JWT_SECRET=${'x'.repeat(32)}\n`);
+    await outcome(['queen', 'up'], { JWT_ENABLED: 'true' });
+    fs.writeFileSync(file, settings);
+    assert.match(await outcome(['queen', 'upgrade']), /JWT_SECRET[^]*was not restarted.*\nexit 1/);
+});
+
 it('shows an upgrade whose migration waits, and finishes it although the command was killed', async (t) => {
     const client = new Client(url, { timeoutMs: 200000 }), holder = spawn('queenctl', ['pg', 'psql'], options);
     t.after(() => {

@@ -319,7 +319,7 @@ case_upgrade() {
     runs_installed_programs
     pool=$(main_pid queen-workers)
     echo QUEEN_WORKERS=many >>$SETTINGS
-    says 'the upgrade is not finished' dpkg -i /next.deb
+    fails 'QUEEN_WORKERS=many' dpkg -i /next.deb
     [ "$(main_pid queen-workers)" = "$pool" ]
     round_trip still-running
 }

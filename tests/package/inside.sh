@@ -21,6 +21,14 @@ for file in '' dashboard/pages/overview.js dashboard/libraries/chart.js; do
     curl -fsS -o /dev/null "http://127.0.0.1:6632/$file"
 done
 
+echo '== an upgrade that would refuse a setting replaces nothing'
+echo QUEEN_BIND=0.0.0.0 >>/etc/queen/queen.env
+before=$(stat -c %i /usr/lib/queen/queen-worker)
+output=$(! dpkg -i /next.deb 2>&1)
+[[ $output == *JWT_ENABLED=false*'was not upgraded'* && $(stat -c %i /usr/lib/queen/queen-worker) == "$before" ]]
+[[ $(dpkg-query -Wf '${Status} ${Version}' queen) == "install ok installed $(dpkg-deb -f /first.deb Version)" ]]
+sed -i '$d' /etc/queen/queen.env
+
 echo '== upgrade under a parked poll'
 consume parked &
 poll=$!
