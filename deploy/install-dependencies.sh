@@ -55,6 +55,7 @@ test_packages=(
     clang-format-22
     clang-tidy-22
     faketime
+    iproute2
     multiwatch
     shellcheck
     systemd

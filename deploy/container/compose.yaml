@@ -13,8 +13,9 @@ services:
     environment:
       QUEEN_DATABASE_URL: postgresql://queen@postgres/queen
       PGPASSWORD: ${POSTGRES_PASSWORD:?put POSTGRES_PASSWORD into .env}
+      # Only this computer reaches the port below. For another address, replace this line by a JWT_SECRET.
+      JWT_ENABLED: 'false'
     ports:
-      # Set up authentication before you publish the port on other addresses.
       - 127.0.0.1:6632:6632
     depends_on:
       - postgres

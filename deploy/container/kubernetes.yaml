@@ -1,7 +1,10 @@
 # Two Queen pods on a PostgreSQL of yours, and a runner. See docs/containers.md. Set both images below, then:
 #
-#     kubectl create secret generic queen --from-literal=QUEEN_DATABASE_URL=postgresql://queen:PASSWORD@HOST/queen
+#     kubectl create secret generic queen --from-literal=JWT_SECRET="$(openssl rand -hex 32)" \
+#         --from-literal=QUEEN_DATABASE_URL=postgresql://queen:PASSWORD@HOST/queen
 #     kubectl apply -f deploy/container/kubernetes.yaml
+#
+# Clients need a token: kubectl exec queen-0 -- queenctl token --role read-write
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +17,7 @@ spec:
       port: 6632
       targetPort: http
 ---
-# Gives each pod a name of its own, for scraping its metrics.
+# Gives each pod a name of its own, for scraping its metrics with a read-only token.
 apiVersion: v1
 kind: Service
 metadata:
@@ -74,6 +77,7 @@ spec:
       containers:
         - name: queen
           image: registry.example.com/queen:latest
+          # The pod does not start unless this Secret has a key for tokens, such as JWT_SECRET.
           envFrom:
             - secretRef:
                 name: queen

@@ -12,7 +12,7 @@ try_run() {
     while (: </dev/tcp/127.0.0.1/$port) 2>/dev/null; do port=$((port + 1)); done
     local url=http://127.0.0.1:$port
     set -m # without job control, a background job ignores SIGINT
-    QUEEN_BIND=127.0.0.1 QUEEN_PORT=$port make run &
+    QUEEN_PORT=$port make run &
     pid=$!
     until curl -fsS $url/health 2>/dev/null; do
         kill -0 $pid

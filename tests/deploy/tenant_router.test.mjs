@@ -25,7 +25,7 @@ describe('the tenant router', () => {
             .replace(/10\.0\.(\d)\.\d+:6632/g, (_, number) => `127.0.0.1:${deployments[number - 1].port}`)
             .replace(/include \S+queen-balancer.conf;/, () => shipped('queen-balancer.conf'))
             .replace('add_header Retry-After', 'add_header X-Tried $upstream_addr always; $&')
-            .replace('listen 6632', `listen ${address}`));
+            .replace('listen 127.0.0.1:6632', `listen ${address}`));
         router = new Queen(nginx);
     });
     after(async () => {

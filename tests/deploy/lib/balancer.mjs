@@ -11,6 +11,6 @@ export function startBalancer(ports) {
     return startOwnNginx((address) => shipped('queen-http.conf') + EXAMPLE
         .replace(/(?: +server 10\S+( .*\n))+/, (_, options) => hosts.map((host) => `server ${host}${options}`).join(''))
         .replace(/"10\..*"/, `"${hosts.join(' ')}"`)
-        .replace('listen 6632', `listen ${address}`)
+        .replace('listen 127.0.0.1:6632', `listen ${address}`)
         .replace(/include \S+;/, () => shipped('queen-balancer.conf')));
 }
