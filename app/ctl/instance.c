@@ -102,11 +102,12 @@ int check_command(const struct settings *settings, int argc, char **argv)
         return failed(&err);
     settings_warn(settings, print_warning);
     settings_names_check(print_warning);
-    if (!preflight_values(settings, &err) || !security_check_keys(settings, &err) ||
-        !security_check_addresses(settings, &err))
+    if (!preflight_values(settings, &err) || !security_check_keys(settings, &err))
         return failed(&err);
     security_warn(settings, print_warning);
     if (!values_only && !preflight_host(settings, print_warning, &err))
+        return failed(&err);
+    if (!security_check_addresses(settings, &err))
         return failed(&err);
     print_database(settings->database_url);
     return CTL_OK;

@@ -9,7 +9,7 @@
 [[nodiscard]] bool preflight_values(const struct settings *settings, struct err *err);
 
 /* Files, directories and addresses that this host cannot provide. Leaves nothing behind.
- * Root becomes the instance's user for good, so call it last. */
+ * Root becomes the instance's user for good, so call it after all that needs root. */
 [[nodiscard]] bool preflight_host(const struct settings *settings, void (*warn)(const char *text),
                                   struct err *err);
 

@@ -126,6 +126,16 @@ describe('in a network of its own', { skip: outcome(['unshare', '--net', 'true']
         assert.deepEqual(addresses(), ['127.0.0.1']);
     });
 
+    it('queenctl check refuses such a FastCGI port, but only while the instance runs', (t) => {
+        const record = `${instance.runDir}/listening`, recorded = fs.readFileSync(record);
+        const check = (QUEEN_RUN_DIR) => outcome([`${instance.runDir}/bin/queenctl`, 'exec', 'env', `QUEEN_RUN_DIR=${QUEEN_RUN_DIR}`,
+            `${instance.runDir}/bin/queenctl.program`, 'check', '--values-only'], {});
+        t.after(() => fs.writeFileSync(record, recorded));
+        for (const file of [record, `${dir}/listening`]) fs.writeFileSync(file, '0.0.0.0:9632\n');
+        assertRefused(check(instance.runDir), /FastCGI port 0\.0\.0\.0:9632/);
+        assert.equal(check(dir).status, 0);
+    });
+
     it('make reload replaces nothing if the new check refuses a setting', (t) => {
         t.after(() => configure(''));
         const copied = programs();
