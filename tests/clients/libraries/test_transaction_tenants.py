@@ -163,3 +163,14 @@ class Django(unittest.TestCase):
             result = send.enqueue("ada")
             local.tenant = str(uuid.uuid4())
         self.assertRaises(TaskResultDoesNotExist, send.get_result, result.id)
+
+    def test_a_job_is_not_sent_if_its_tenant_was_unknown_at_the_enqueue(self):
+        with self.assertRaisesRegex(RuntimeError, "did not name its tenant"), transaction.atomic():
+            local = [str(uuid.uuid4()), "no UUID"]
+
+            def with_last_tenant(request):
+                request.headers["X-Queen-Tenant"] = local[-1]
+                yield request
+
+            self.task(INTERCEPT=with_last_tenant).enqueue("ada")
+            local.pop()

@@ -1,11 +1,17 @@
 """Keeps the tenant of an enqueue whose job is sent only after the commit."""
 
+import time
 from collections.abc import Callable
 from contextvars import copy_context
 from functools import partial
+from weakref import WeakKeyDictionary
 
 from .._client.outbox import tenant_of
 from .._http.broker import Broker, complete
+
+NO_TENANTS_SECONDS = 60  # A broker that has no tenants is not asked again for this long.
+
+_no_tenants_until: WeakKeyDictionary[Broker, float] = WeakKeyDictionary()
 
 
 def deferred(broker: Broker, send: Callable[[], None]) -> Callable[[], None]:
@@ -27,10 +33,15 @@ def _for_same_tenant(broker: Broker, send: Callable[[], None]) -> Callable[[], N
 
     def send_or_raise() -> None:
         current = _tenant_or_error(broker)
+        if isinstance(current, str) and isinstance(earlier, Exception):
+            raise RuntimeError(
+                "the job was not sent, because the broker did not name its tenant at the enqueue; "
+                "set DATABASE, so that such an enqueue fails before the commit"
+            ) from earlier
         if isinstance(current, str) and current != earlier:
             raise RuntimeError(
-                f"the job was not sent: the commit's tenant is {current}, but the broker's answer "
-                f"at the enqueue was {earlier}; commit before the tenant changes, or set DATABASE"
+                f"the job was not sent: it was enqueued for the tenant {earlier}, but committed "
+                f"for {current}; commit before the tenant changes, or set DATABASE"
             )
         if isinstance(current, Exception) and isinstance(earlier, str):
             raise current
@@ -41,7 +52,12 @@ def _for_same_tenant(broker: Broker, send: Callable[[], None]) -> Callable[[], N
 
 def _tenant_or_error(broker: Broker) -> str | Exception | None:
     """A site without tenants must be able to enqueue although the question fails."""
+    if time.monotonic() < _no_tenants_until.get(broker, 0):
+        return None
     try:
-        return complete(tenant_of(broker))
+        tenant = complete(tenant_of(broker))
     except Exception as error:
         return error
+    if tenant is None:
+        _no_tenants_until[broker] = time.monotonic() + NO_TENANTS_SECONDS
+    return tenant
