@@ -6,14 +6,13 @@
 
 #include "base/logger.h"
 #include "ctl/doctor_database.h"
-#include "ctl/keyless_queues.h"
 #include "ctl/migrate_functions.h"
 #include "ctl/migrate_hosts.h"
 #include "ctl/migrate_indexes.h"
 #include "ctl/migrate_locks.h"
 #include "ctl/migrate_privileges.h"
 #include "ctl/migrate_retries.h"
-#include "ctl/migrate_sqs.h"
+#include "ctl/migrate_steps.h"
 #include "ctl/sql_files.h"
 #include "pg/revision.h"
 #include "pg/sql.h"
@@ -257,13 +256,16 @@ static struct migration *migration_next(struct progress *p, bool after_functions
     return NULL;
 }
 
-/* The hosts come last, because deploy/upgrade.sh answers their refusal by stopping this one. */
+/* A missing step's error replaces that of the hosts, which deploy/upgrade.sh would answer by
+ * stopping this one. */
 static bool change_is_allowed(PGconn *pg, struct progress *p, struct err *err)
 {
-    p->hosts_checked = p->hosts_checked || !p->shuts_out ||
-                       (keyless_queues_check_upgrade(pg, p->indexes.settings, err) &&
-                        migrate_sqs_check(pg, p->indexes.settings, err) &&
-                        hosts_check_revisions(pg, true, err));
+    if (p->hosts_checked || !p->shuts_out)
+        return true;
+    bool is_alone = hosts_check_revisions(pg, true, err);
+    if (PQtransactionStatus(pg) != PQTRANS_INTRANS)
+        return false;
+    p->hosts_checked = migrate_steps_check(pg, p->indexes.settings, !is_alone, err) && is_alone;
     return p->hosts_checked;
 }
 

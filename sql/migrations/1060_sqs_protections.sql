@@ -1,12 +1,15 @@
 -- commits with the functions
--- SqsManagedSseEnabled was stored without effect, and is now the option encryptionEnabled.
--- migrate has checked that there is a key (app/ctl/migrate_sqs.h).
+-- These attributes of SQS were stored without effect. A queue that asked for encryption gets it.
+-- migrate has named the queues (app/ctl/migrate_steps.h).
 update queen.queues
-set encryption_enabled =
-        encryption_enabled or lower(sqs -> 'attributes' ->> 'SqsManagedSseEnabled') = 'true',
+set encryption_enabled = encryption_enabled
+        or sqs -> 'attributes' ? 'KmsMasterKeyId'
+        or lower(sqs -> 'attributes' ->> 'SqsManagedSseEnabled') is not distinct from 'true',
     sqs = nullif(
         jsonb_strip_nulls(
             sqs || jsonb_build_object(
-                'attributes', nullif((sqs -> 'attributes') - 'SqsManagedSseEnabled', '{}'))),
+                'attributes', nullif(
+                    (sqs -> 'attributes') - '{Policy,KmsMasterKeyId,SqsManagedSseEnabled}'::text[],
+                    '{}'))),
         '{}')
-where sqs -> 'attributes' ->> 'SqsManagedSseEnabled' is not null;
+where sqs -> 'attributes' ?| '{Policy,KmsMasterKeyId,SqsManagedSseEnabled}';

@@ -9,7 +9,7 @@ import { SETTINGS } from './upgrade_data/client.mjs';
 
 const RELEASE = '4f6fa2b3'; // 1.2.0, the last that only stored them
 
-it('an upgrade names such queues before it stops anything, and goes ahead once they are changed', { skip: skipUnlessBuilt(RELEASE, 'the upgrade test'), timeout: 600000 }, async (t) => {
+it('an upgrade names such queues before it stops anything, and a stopped database still opens', { skip: skipUnlessBuilt(RELEASE, 'the upgrade test'), timeout: 600000 }, async (t) => {
     const release = await importRelease(RELEASE);
     const queen = new Queen(await release.startInstance({ workers: 1, env: { ...SETTINGS, QUEEN_SQS: 'true' } })), sqs = new Sqs(queen);
     t.after(async () => {
@@ -20,17 +20,18 @@ it('an upgrade names such queues before it stops anything, and goes ahead once t
     for (const [QueueName, Attributes] of Object.entries(queues)) await sqs.ok('CreateQueue', { QueueName, Attributes });
 
     const workers = queen.instance.pids().worker;
-    const useBuild = (env) => {
-        queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR, ...env } });
-    };
-    useBuild();
+    queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
     const reload = run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env });
-    await assert.rejects(reload, /Nothing was changed.*QUEEN_ENCRYPTION_KEY.*\(3\): "kms", "policy", "sse"/);
+    await assert.rejects(reload, /Nothing was changed.*SqsManagedSseEnabled.*\(3\): "kms", "policy", "sse"/);
     assert.deepEqual(queen.instance.pids().worker, workers);
 
-    for (const name of ['kms', 'policy']) await sqs.ok('SetQueueAttributes', { QueueUrl: sqs.url(name), Attributes: { KmsMasterKeyId: '', Policy: '' } });
+    await sqs.ok('SetQueueAttributes', { QueueUrl: sqs.url('kms'), Attributes: { KmsMasterKeyId: '' } });
+    await queen.configure('cards', { encryptionEnabled: true });
     await queen.instance.down();
-    useBuild({ QUEEN_ENCRYPTION_KEY: 'a1'.repeat(32) });
     await queen.instance.up();
-    assert.equal((await queen.get('/api/v1/resources/queues/sse')).json.options.encryptionEnabled, true);
+    assert.match(queen.instance.log('migrate'), /^warning: encrypted queues .*\(1\): "cards"\n^warning: .*SQS attributes.*\(2\): "policy", "sse"$/m);
+    for (const name of Object.keys(queues)) {
+        const { options } = (await queen.get(`/api/v1/resources/queues/${name}`)).json;
+        assert.deepEqual([options.encryptionEnabled, options.sqs], [name === 'sse', undefined], name);
+    }
 });

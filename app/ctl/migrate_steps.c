@@ -1,0 +1,56 @@
+/* Finds the queues that need a step of the changelog. */
+#include "ctl/migrate_steps.h"
+
+#include "pg/sql.h"
+
+#include <stdio.h>
+
+struct step {
+    int64_t first, last; /* the newest migration of the databases that may need it */
+    bool only_without_key;
+    const char *cause;
+    const char *sql; /* one row with the remedy and the queues, or none */
+};
+
+static const struct step steps[] = {
+    {1, 1020, true, "encrypted queues store plain text for lack of a key, and would refuse pushes",
+     KEYLESS_QUEUES_SQL
+     " and not exists (select from queen.system_state where key = 'encryption_key')"},
+    {630, 1020, false, "queues have SQS attributes that protect nothing",
+     "select 'Set Policy and KmsMasterKeyId to \"\", and stop sending them. For"
+     " SqsManagedSseEnabled, configure encryptionEnabled, which needs a key and refuses adds from"
+     " SQL, or set the attribute to false. Queues ' || " QUEUE_NAMES_SQL
+     " from queen.queues where sqs -> 'attributes' ?| '{Policy,KmsMasterKeyId}'"
+     " or lower(sqs -> 'attributes' ->> 'SqsManagedSseEnabled') = 'true' and not encryption_enabled"
+     " having count(*) > 0"},
+};
+
+static bool step_check(PGconn *pg, const struct step *step, bool is_serving, struct err *err)
+{
+    PGresult *r = sql_rows(pg, step->sql, 0, nullptr, err);
+    if (r == nullptr)
+        return false;
+    bool is_needed = PQntuples(r) > 0;
+    if (is_needed && is_serving)
+        (void)err_set(err, "%s. Nothing was changed. %s", step->cause, PQgetvalue(r, 0, 0));
+    else if (is_needed)
+        (void)fprintf(stderr, "warning: %s. %s\n", step->cause, PQgetvalue(r, 0, 0));
+    PQclear(r);
+    return !is_needed || !is_serving;
+}
+
+bool migrate_steps_check(PGconn *pg, const struct settings *settings, bool is_serving,
+                         struct err *err)
+{
+    int64_t newest;
+    if (!sql_number(pg, "select coalesce(max(number), 0) from queen.schema_migrations", &newest,
+                    err))
+        return false;
+    for (const struct step *step = steps; step < steps + sizeof steps / sizeof *steps; step++) {
+        bool applies = newest >= step->first && newest <= step->last &&
+                       !(step->only_without_key && *settings->encryption_key != '\0');
+        if (applies && !step_check(pg, step, is_serving, err))
+            return false;
+    }
+    return true;
+}
