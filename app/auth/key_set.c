@@ -4,11 +4,13 @@
 #include "auth/accepted.h"
 #include "auth/jose.h"
 #include "base/arena.h"
+#include "base/exposure.h"
 #include "base/settings_secret.h"
-#include "base/settings_syntax.h"
 #include "wire/base64.h"
 
+#include <curl/curl.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/param_build.h>
@@ -47,13 +49,32 @@ void key_set_free(struct key_set *set)
     *set = (struct key_set){0};
 }
 
-/* Why a stranger could know or guess the secret, or NULL. */
+/* The length of the first text that its author expected a shell or a template to replace. */
+static size_t secret_placeholder_bytes(const char *secret)
+{
+    static const char *const marks[][2] = {{"$(", ")"}, {"${", "}"}, {"{{", "}"}, {"`", "`"}};
+    if (fnmatch("$+([A-Za-z0-9_])", secret, FNM_EXTMATCH) == 0)
+        return strlen(secret);
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+        const char *start = strstr(secret, marks[i][0]);
+        const char *end = start != NULL ? strrchr(start + 1, *marks[i][1]) : NULL;
+        if (end != NULL)
+            return (size_t)(end + 1 - start);
+    }
+    return 0;
+}
+
+/* Why a stranger could know or guess the secret, or NULL. A random one may contain "$(" too. */
 static const char *secret_weakness(const char *secret)
 {
-    if (settings_syntax_expects_shell(secret))
-        return "is shell syntax, which is not expanded";
+    size_t placeholder = secret_placeholder_bytes(secret);
+    const char *comment = strstr(secret, " #");
+    if (placeholder > 0 && strlen(secret) - placeholder < SECRET_MIN_BYTES)
+        return "is shell syntax or a placeholder, which is not expanded";
     if (settings_secret_is_comment(secret))
         return "is a comment";
+    if (comment != NULL && comment - secret < SECRET_MIN_BYTES)
+        return "has fewer than 32 bytes before its comment";
     if (settings_secret_names_file(secret))
         return "is a file's name, which belongs in the setting that ends in _FILE";
     return strlen(secret) < SECRET_MIN_BYTES ? "has fewer than 32 bytes" : NULL;
@@ -120,16 +141,19 @@ static void pem_unescape(const char *pem, struct buf *out)
     }
 }
 
-/* A certificate only carries the key: its dates and its issuer are not checked. */
-static EVP_PKEY *pem_first_key(BIO *text)
+/* The key of one PEM block, or NULL. A certificate only carries the key: its dates and its issuer
+ * are not checked. The caller frees *certificate, which is NULL for a plain key. */
+static EVP_PKEY *pem_block_key(struct slice block, X509 **certificate)
 {
+    BIO *text = BIO_new_mem_buf(block.p, (int)block.n);
+    if (text == NULL)
+        die("out of memory");
     EVP_PKEY *material = PEM_read_bio_PUBKEY(text, NULL, NULL, NULL);
-    if (material == NULL && BIO_reset(text) == 1) {
-        X509 *certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
-        material = certificate != NULL ? X509_get_pubkey(certificate) : NULL;
-        X509_free(certificate);
-    }
-    return material;
+    *certificate = NULL;
+    if (material == NULL && BIO_reset(text) == 1)
+        *certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
+    BIO_free(text);
+    return *certificate != NULL ? X509_get_pubkey(*certificate) : material;
 }
 
 static bool key_set_add_public(struct key_set *set, EVP_PKEY *material,
@@ -144,7 +168,7 @@ static bool key_set_add_public(struct key_set *set, EVP_PKEY *material,
     return true;
 }
 
-/* Further public keys allow a change-over. Further certificates are not read: they are issuers'. */
+/* Several keys allow a change-over. In a certificate chain, the issuers' keys do not count. */
 static bool key_set_add_pem(struct key_set *set, const char *pem, const struct algorithm *algorithm,
                             struct err *err)
 {
@@ -155,14 +179,23 @@ static bool key_set_add_pem(struct key_set *set, const char *pem, const struct a
                             "text itself, and JWT_PUBLIC_KEY_FILE takes a file name");
     struct buf plain = {0};
     pem_unescape(pem, &plain);
-    BIO *text = BIO_new_mem_buf(plain.p, (int)plain.n);
-    if (text == NULL)
-        die("out of memory");
-    bool added = key_set_add_public(set, pem_first_key(text), algorithm, err);
-    for (EVP_PKEY *next; added && (next = PEM_read_bio_PUBKEY(text, NULL, NULL, NULL)) != NULL;)
-        added = key_set_add_public(set, next, algorithm, err);
+    buf_putc(&plain, '\0');
+    X509 *previous = NULL;
+    bool added = true;
+    for (const char *block = strstr(plain.p, "-----BEGIN"), *next; added && block; block = next) {
+        next = strstr(block + 1, "-----BEGIN");
+        struct slice text = {block, next != NULL ? (size_t)(next - block) : strlen(block)};
+        X509 *certificate;
+        EVP_PKEY *material = pem_block_key(text, &certificate);
+        if (previous != NULL && material != NULL && X509_verify(previous, material) == 1)
+            EVP_PKEY_free(material);
+        else
+            added = key_set_add_public(set, material, algorithm, err);
+        X509_free(previous);
+        previous = certificate;
+    }
+    X509_free(previous);
     ERR_clear_error();
-    BIO_free(text);
     buf_free(&plain);
     return added;
 }
@@ -189,11 +222,25 @@ static bool key_set_check_ca_file(const char *path, struct err *err)
     return found || err_set(err, "JWT_JWKS_CA_FILE=\"%s\" holds no PEM certificate", path);
 }
 
+static bool url_is_on_loopback(const char *url)
+{
+    CURLU *parts = curl_url();
+    char *host = NULL;
+    bool local = curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
+                 curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+                 (strcmp(host, "[::1]") == 0 || exposure_is_loopback(host));
+    curl_free(host);
+    curl_url_cleanup(parts);
+    return local;
+}
+
 static bool key_set_check_jwks(const struct settings *settings, struct err *err)
 {
     const char *url = settings->jwt_jwks_url, *ca_file = settings->jwt_jwks_ca_file;
-    if (strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0)
-        return err_set(err, "JWT_JWKS_URL must begin with https:// or http://");
+    if (strncmp(url, "https://", 8) != 0 &&
+        (strncmp(url, "http://", 7) != 0 || !url_is_on_loopback(url)))
+        return err_set(err, "JWT_JWKS_URL must begin with https://, or with http:// on loopback, "
+                            "because whoever can alter the key set can issue tokens");
     if (*settings->jwt_audience == '\0')
         return err_set(err, "JWT_JWKS_URL needs JWT_AUDIENCE, or the provider's tokens for other "
                             "services would be accepted. Set it to the aud of your tokens");

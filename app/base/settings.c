@@ -140,8 +140,8 @@ static void settings_derive_access(struct settings *s)
     if (settings_env("JWT_ENABLED") == NULL)
         s->jwt_enabled =
             *s->jwt_secret || *s->jwt_old_secrets || *s->jwt_public_key || *s->jwt_jwks_url;
-    bool has_tenants = s->tenancy_header || *s->jwt_tenant_claim != '\0';
-    if (*s->jwt_role_operator == '\0' && has_tenants && strcmp(s->jwt_role_admin, "admin") == 0)
+    if (*s->jwt_role_operator == '\0' && settings_have_tenants(s) &&
+        strcmp(s->jwt_role_admin, "admin") == 0)
         s->jwt_role_operator = "operator";
 }
 

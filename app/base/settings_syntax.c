@@ -182,5 +182,5 @@ bool settings_syntax_is_utf16(struct slice text)
 bool settings_syntax_expects_shell(const char *value)
 {
     return fnmatch("*$(*)*", value, 0) == 0 || fnmatch("*${*}*", value, 0) == 0 ||
-           fnmatch("`*`", value, 0) == 0 || fnmatch("$+([A-Z0-9_])", value, FNM_EXTMATCH) == 0;
+           fnmatch("`*`", value, 0) == 0;
 }

@@ -34,9 +34,12 @@ static bool mint_set_role(const struct settings *settings, json_object *claims, 
     const char *setting = roles_setting(settings, role), *name = settings->jwt_roles_claim;
     if (setting == NULL)
         return err_set(err, "--role must be operator, admin, read-write, read-only or write-only");
-    if (strcmp(role, "operator") == 0 &&
-        (*setting == '\0' || json_object_object_get_ex(claims, settings->jwt_tenant_claim, NULL)))
+    bool is_operator = strcmp(role, "operator") == 0;
+    bool has_tenant = json_object_object_get_ex(claims, settings->jwt_tenant_claim, NULL);
+    if (is_operator && (*setting == '\0' || has_tenant))
         return err_set(err, "--role operator needs a name in JWT_ROLE_OPERATOR, and no --tenant");
+    if (!is_operator && !has_tenant && *settings->jwt_tenant_claim != '\0')
+        return err_set(err, "with JWT_TENANT_CLAIM, a token needs --tenant, or --role operator");
     /* Where the subject is the role, as for Kubernetes accounts, --sub must survive. */
     if (json_object_object_get_ex(claims, name, NULL))
         name = settings->jwt_roles_array_claim;

@@ -37,6 +37,8 @@ void security_warn(const struct settings *settings, void (*warn)(const char *tex
         warn(bind_warning);
     if (settings->jwt_enabled)
         security_warn_of_tokens(settings, warn);
+    else if (*settings->jwt_secret || *settings->jwt_public_key || *settings->jwt_jwks_url)
+        warn("the key for tokens has no effect, because JWT_ENABLED is false");
 }
 
 bool security_check_addresses(const struct settings *settings, struct err *err)

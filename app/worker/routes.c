@@ -522,9 +522,10 @@ void routes_screen(struct worker *w, struct request *r)
     const struct route *route = match->route;
     if (route != NULL && route->path != NULL)
         request_set_route(r, (struct request_route){route->method, route->path, &route->labels});
-    if (!cors_admit(&w->settings, r, route != NULL && (route->flags & ROUTE_NO_HEAD)))
-        return;
     enum access access = route != NULL ? route->access : ACCESS_READ_WRITE;
+    bool get_changes = route != NULL && (route->flags & ROUTE_NO_HEAD);
+    if (access != ACCESS_PUBLIC && !cors_admit(&w->settings, r, get_changes))
+        return;
     if (sign_on_is_present(request_head(r)) && !sign_on_screen(&w->settings, r, access))
         return;
     if (w->gate != NULL)

@@ -187,6 +187,13 @@ describe('identity providers', () => {
         }
     });
 
+    it('several certificates verify side by side, but not the issuer in a chain', async () => {
+        const JWT_PUBLIC_KEY = `"${['server', 'ca', 'stranger'].map((name) => fs.readFileSync(file(`${name}.crt`), 'utf8')).join('')}"`;
+        const token = (name) => sign({ role: 'admin' }, { alg: 'ES256' }, createPrivateKey(fs.readFileSync(file(`${name}.key`))));
+        await apply({ JWT_ALGORITHM: 'ES256', JWT_PUBLIC_KEY });
+        for (const [name, status] of [['server', 201], ['ca', 401], ['stranger', 201]]) assert.equal((await push(token(name))).status, status, name);
+    });
+
     it('queenctl mints tokens that fit the claim settings', async () => {
         const mint = async (...args) => (await instance.queenctl('token', ...args)).trim();
         await apply({

@@ -58,7 +58,7 @@ test('JWT_SKIP_PATHS opens the metrics', async () => {
 });
 
 test('old secrets verify tokens but sign none, until they are removed', async () => {
-    const phrase = 'an earlier secret, with # signs and spaces in it';
+    const phrase = 'an earlier secret, with $(two) signs and spaces in it';
     await reload(instance, { JWT_SECRET: second, JWT_OLD_SECRETS: `"${first}, ${phrase.replace(',', '\\,')}"` });
     for (const secret of [first, second, phrase]) assert.equal(await statusOf(signedWith(secret)), 200, secret);
     assert.equal(await statusOf(signedWith('x'.repeat(32))), 401);

@@ -52,6 +52,10 @@ describe('a page of another origin', () => {
         assert.equal((await c.queen.get('/api/v1/resources/queues', { headers: BROWSER })).status, 200, 'no page can read that answer');
     });
 
+    it('may link to /health', async () => {
+        assert.equal((await c.queen.get('/health', { headers: { 'Sec-Fetch-Site': 'cross-site' } })).status, 200);
+    });
+
     it('is served with a token', async () => {
         await assertServed({ 'Sec-Fetch-Site': 'cross-site', Origin: 'https://page.example', Authorization: 'Bearer a.b.c' });
     });

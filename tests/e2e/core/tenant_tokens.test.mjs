@@ -144,6 +144,7 @@ describe('the tenant claim', () => {
         const mint = (id) => c.instance.queenctl('token', '--role', 'read-only', '--tenant', id);
         assert.equal((await letters({}, { authorization: `Bearer ${(await mint(org)).trim()}` })).json.messages[0].id, own.letterId);
         await assert.rejects(mint('acme'), /--tenant needs a UUID/);
+        await assert.rejects(c.instance.queenctl('token', '--role', 'admin'), /needs --tenant, or --role operator/);
     });
 
     it('stops the start without authentication', async () => {
