@@ -312,6 +312,17 @@ create table queen.queue_sources (
 );
 create index queue_sources_source on queue_sources (source_id);
 
+-- A queue from which a reader may hold copies, also after the intake has ended (functions/erase/README.md).
+create table queen.reader_origins (
+    reader_id uuid not null,
+    source text not null,            -- stored name; the queue need not exist any more
+    moves_named boolean not null,    -- a copy may be in a partition of another name than its message
+    moves_default boolean not null,  -- the same for the messages of Default
+    primary key (reader_id, source),
+    foreign key (reader_id) references queues(id) on delete cascade
+);
+create index reader_origins_source on reader_origins (source);
+
 -- What a reading queue has judged of a source. Read it through reader_counts_v1.
 create table queen.reader_counts (
     group_id bigint not null,
@@ -893,6 +904,7 @@ create table queen.log_timers (
     reopens boolean,                               -- true = a replay for one group, whose fire stores no message (timers_reopen_v1)
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     is_job boolean,                                -- true = it was made for a job queue
+    owner text,                                    -- who may replace it with the role write-only (app/worker/timers/timer_owner.h)
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
