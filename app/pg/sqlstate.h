@@ -10,6 +10,7 @@
 /* Key/value, timers and schedules */
 #define SQLSTATE_SWITCHED_OFF      "QS001"
 #define SQLSTATE_FIRST_TICK_PASSED "QS003"
+#define SQLSTATE_TIMER_NOT_OWN     "QS005"
 
 /* Transactions. The table in worker/transaction/transaction.c says what each leads to. */
 #define SQLSTATE_MISALIGNED             "QT000"

@@ -165,6 +165,15 @@ describe('without tokens', () => {
         }
     });
 
+    it('lets a write-only user replace only their own timers', async () => {
+        const body = JSON.stringify({ operations: [{ op: 'schedule', queue: 'q', timerKey: 'owned', data: 1, delaySeconds: 600 }] });
+        const set = async (role, user) => (await c.both('timers', as(role, { 'Test-User': user }), { body })).status;
+        const calls = [['write-only', 'carol'], ['write-only', 'carol'], ['write-only', 'dave'], ['write-only', ''], ['read-write', 'dave'], ['write-only', 'carol']];
+        const statuses = [];
+        for (const call of calls) statuses.push(await set(...call));
+        assert.deepEqual(statuses, [200, 200, 403, 403, 200, 403]);
+    });
+
     it('applies the role to SQS, in both encodings', async () => {
         for (const [role, status] of [['', 403], ['read-only', 403], ['read-write', 200]]) {
             const json = { body: '{"QueueName":"sqs"}', headers: as(role, { 'X-Amz-Target': 'AmazonSQS.CreateQueue' }) };

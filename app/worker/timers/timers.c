@@ -15,6 +15,7 @@
 #include "worker/core/payload.h"
 #include "worker/timers/outbox_wait.h"
 #include "worker/timers/timer_ops.h"
+#include "worker/timers/timer_owner.h"
 
 enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES = 128 };
 
@@ -23,13 +24,18 @@ enum { TIMERS_DEFAULT_LIMIT = 100, TIMERS_MAX_LIMIT = 1000, TIMERS_PREFIX_BYTES 
 PG_STATEMENT(apply_statement, "timers_apply",
              "select ordinal, status, deliver_at, txn, frame,"
              " case when sum(length(blob)) over (order by ordinal) < 64 << 20 then blob end"
-             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null) as a"
+             " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null,"
+             "  p_owner => $10, p_own_ids => $11) as a"
              " left join lateral (select frame, blob"
              "  from queen.log_timers_get_v1($2[a.ordinal], $3[a.ordinal])"
              "  where a.status = 'cancelled' and a.txn is null offset 0) as retry on true"
              " order by ordinal",
-             TIMER_PARAM_TYPES);
+             TIMER_PARAM_TYPES, PG_TEXT, PG_UUID_ARRAY);
 enum { APPLY_ORDINAL, APPLY_STATUS, APPLY_DELIVER_AT, APPLY_TXN, APPLY_FRAME, APPLY_BLOB };
+
+PG_STATEMENT(unowned_statement, "timers_unowned",
+             "select message_id, blob from queen.timers_unowned_v1($1, $2, $3)", PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY, PG_UUID_ARRAY);
 
 PG_STATEMENT(get_statement, "timers_get",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
@@ -61,6 +67,7 @@ enum {
 struct timers_call {
     struct admin_call admin;
     struct timer_ops ops;
+    struct timer_owner owner;
     struct outbox_wait outbox;
     bool single; /* one timer in the path: the answer is the result itself */
 };
@@ -115,7 +122,10 @@ timers_call_new(struct worker *w, struct request *r, const struct pg_statement *
 static void apply_build(struct pg_job *job, struct pg_params *params)
 {
     struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
-    timer_ops_bind(call->w, &timers_call_of(call)->ops, params);
+    struct timers_call *timers = timers_call_of(call);
+    timer_ops_bind(call->w, &timers->ops, params);
+    timer_owner_bind_name(&timers->owner, params);
+    timer_owner_bind_ids(&timers->owner, params);
 }
 
 static struct slice apply_txn(struct worker *w, const PGresult *r, int row)
@@ -154,6 +164,33 @@ static int apply_render(struct admin_call *call, const PGresult *r, struct buf *
         BUF_PUT_LITERAL(body, "]}");
     timer_ops_tell_keeper(call->w, &timers->ops);
     return 200;
+}
+
+static void unowned_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct timers_call *call = timers_call_of(TABLE_OWNER(job, struct admin_call, pg.job));
+    PG_ARRAY(params, PG_TEXT, call->ops.count, call->ops.list[i].queue);
+    PG_ARRAY(params, PG_TEXT, call->ops.count, call->ops.list[i].key);
+    timer_owner_bind_ids(&call->owner, params);
+}
+
+/* Tries again even if it finds nothing, because the timer may have fired or got an owner since. */
+static int unowned_render(struct admin_call *call, const PGresult *r, struct buf *)
+{
+    timer_owner_find_ids(&timers_call_of(call)->owner, call->w, call->r, r);
+    admin_call_next(call, &apply_statement, apply_build, apply_render);
+    return 0;
+}
+
+static void batch_fail(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    const struct timer_owner *owner = &timers_call_of(call)->owner;
+    if (outcome->status != PG_REFUSED || strcmp(outcome->sqlstate, SQLSTATE_TIMER_NOT_OWN) != 0)
+        timers_fail(call, outcome);
+    else if (owner->may_find_ids)
+        admin_call_next(call, &unowned_statement, unowned_build, unowned_render);
+    else
+        timer_owner_refuse(owner, call->w, call->r, outcome->text);
 }
 
 static void apply_start(struct timers_call *call)
@@ -205,6 +242,8 @@ void timers_handle_batch(const struct route_call *c)
         refusal_answer(r, &refusal);
         return;
     }
+    call->owner = timer_owner_of(w, r);
+    call->admin.fail = batch_fail;
     if (!timer_ops_schedule(&call->ops))
         batch_start(&call->admin);
     else if (!storage_refuses(w, r))

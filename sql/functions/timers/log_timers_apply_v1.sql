@@ -10,12 +10,16 @@
 --             p_retries     false: the timer of a retry is absent. For a caller that locks cursors afterwards.
 --             p_flows       an array with the checked flow of each operation, or null; NULL = none has one
 --             p_creates_jobs  as of flow_queue_check_v1
+--             p_owner       the owner of the timers that it schedules; NULL = none
+--             p_own_ids     NULL = a schedule replaces any timer. Otherwise only one of p_owner,
+--                           or with one of these message ids (app/worker/timers/timer_owner.h).
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
 -- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes, a flow outside
 --             a job queue or with a partition; QS001
 --             timers_disabled when the switch for scheduling is off (cancels alone still work);
+--             QS005 for a timer that it may not replace;
 --             40001 for a schedule or cancel whose timer is still in the outbox, so that the worker tries again
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
@@ -28,7 +32,9 @@ create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text
                                                      p_txns bytea[], p_message_ids uuid[],
                                                      p_hashes bytea[], p_blobs bytea[], p_now timestamptz,
                                                      p_retries boolean default true, p_flows jsonb default null,
-                                                     p_creates_jobs boolean default false)
+                                                     p_creates_jobs boolean default false,
+                                                     p_owner text default null,
+                                                     p_own_ids uuid[] default null)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -113,25 +119,31 @@ begin
         elsif v_name in ('schedule', 'reschedule') and queen.retry_timer_key_is_v1(v_op.key)
               and exists (select from queen.queues q join queen.log_groups g on g.queue_id = q.id
                           where q.name = v_op.queue and g.id::text = split_part(v_op.key, ':', 2)) then
+            if p_own_ids is not null then
+                raise exception 'operation %', ordinal - 1 using errcode = 'QS005';
+            end if;
             txn := v_op.txn;
             status := case when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, deliver_at, v_op.hash, v_op.blob)
                            else 'absent' end;
         elsif v_name in ('schedule', 'reschedule') then
             txn := v_op.txn;
             insert into queen.log_timers as t (queue, timer_key, partition, deliver_at, visible_at, txn, message_id,
-                                               hash, blob, created_at, updated_at, is_job)
+                                               hash, blob, created_at, updated_at, is_job, owner)
             values (v_op.queue, v_op.key, v_op.partition, deliver_at, deliver_at, txn,
                     v_op.message_id, v_op.hash, v_op.blob, v_now, v_now,
-                    nullif(queen.queue_spread_v1(v_op.queue) < 0, false))
+                    nullif(queen.queue_spread_v1(v_op.queue) < 0, false), p_owner)
             on conflict (queue, timer_key) do update
             set partition = excluded.partition, deliver_at = excluded.deliver_at,
                 visible_at = excluded.visible_at, txn = excluded.txn,
                 message_id = case when t.in_flow then t.message_id else excluded.message_id end,
                 hash = excluded.hash, blob = excluded.blob, attempts = 0, last_error = null,
-                updated_at = excluded.updated_at
+                updated_at = excluded.updated_at, owner = excluded.owner
+            where p_own_ids is null or t.owner = p_owner or t.message_id = any (p_own_ids)
             returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end, t.in_flow, t.message_id
             into status, v_in_flow, v_first;
-            if v_in_flow and v_op.partition <> 'Default' then
+            if not found then
+                raise exception 'operation %', ordinal - 1 using errcode = 'QS005';
+            elsif v_in_flow and v_op.partition <> 'Default' then
                 raise exception 'QTIMER op %: a job with a flow takes no partition', ordinal - 1
                     using errcode = '22023';
             elsif v_in_flow then -- the upsert has kept the old id, by which its row is found

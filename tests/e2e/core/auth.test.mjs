@@ -171,7 +171,7 @@ test('a body without a token takes no admission memory', async (t) => {
 });
 
 test('a write-only token schedules timers and cancels none', async () => {
-    const [writer, owner] = [bearer(await token({ role: 'write-only' })), bearer(await token({ role: 'read-write' }))];
+    const [writer, owner] = [bearer(await token({ role: 'write-only', sub: 'shop' })), bearer(await token({ role: 'read-write' }))];
     const queue = unique();
     const schedule = (timerKey, op = 'schedule') => ({ op, queue, timerKey, txn: timerKey, delayMs: 600000, payload: 'e30=' });
     const cancel = { op: 'cancel', queue, timerKey: 'kept' };

@@ -36,3 +36,9 @@ export const copyTimer = (instance, queue, count) => instance.psql(`insert into 
 
 /* Every attempt to fire the queue's timers will fail. */
 export const damageTimers = (instance, queue) => instance.psql(`update queen.log_timers set hash = 'x' where ${ofQueue(queue)}`);
+
+/** Makes a queue's timers look like those that a release before 2.0.0 has stored. */
+export const forgetTimerOwners = (instance, queue) => instance.psql(`update queen.log_timers set owner = null where ${ofQueue(queue)}`);
+
+/** A statement for hold(). */
+export const lockTimersSql = (queue) => `select from queen.log_timers where ${ofQueue(queue)} for update`;
