@@ -240,10 +240,11 @@ static const struct command commands[] = {
      "Options, groups, dead letters, timers and schedules stay. A protected queue needs "
      "--override.",
      remote_command},
-    {TASK_QUEUES, "erase", "QUEUE --partition NAME [--dry-run] [--yes] [--override]",
+    {TASK_QUEUES, "erase", "QUEUE --partition NAME [--force] [--dry-run] [--yes] [--override]",
      "Erase all that Queen holds of one partition.\n"
-     "That includes its dead letters, timers, schedules and traces. A protected queue needs "
-     "--override.",
+     "That includes its dead letters, timers, schedules and traces, and its copies in reading "
+     "queues.\n"
+     "If some copies may stay, it needs --force. A protected queue needs --override.",
      remote_command},
     {TASK_QUEUES, "delete", "QUEUE [--dry-run] [--yes] [--override] [--force]",
      "Delete a queue with everything in it.\n"

@@ -195,17 +195,19 @@ static bool erase_call(struct client *client, const struct options *options, boo
     struct json_object *body = json_tree_new();
     json_tree_add_text(body, "partition", options->value[OPT_PARTITION]);
     json_tree_add_bool(body, "dryRun", dry_run);
+    json_tree_add_bool(body, "force", options->value[OPT_FORCE] != NULL);
+    json_tree_add_bool(body, "override", options->value[OPT_OVERRIDE] != NULL);
     client_path(client, "queues/:/erase", options->queue);
     client_allow_repeat(client, dry_run);
     return client_call(client, "POST", body);
 }
 
-/* The counts of the last answer that are not zero, as "messages 3, traces 1"; NULL if all are. */
-static const char *erase_counts_text(struct client *client)
+/* A queue's counts that are not zero, as "messages 3, traces 1"; NULL if all are. */
+static const char *erase_counts_text(struct client *client, struct json_value queue)
 {
     const char *text = NULL;
     struct json_value kind, count;
-    for (struct json_iter it = json_iterate(answer_get(client->answer, "counts"));
+    for (struct json_iter it = json_iterate(answer_get(queue, "counts"));
          json_next_member(&it, &kind, &count);) {
         if (slice_is(count.raw, "0"))
             continue;
@@ -216,33 +218,63 @@ static const char *erase_counts_text(struct client *client)
     return text;
 }
 
+/* Writes the counts of the last answer, with a line for each reader. */
+static void erase_report(struct client *client, void (*say)(const char *, ...), const char *title)
+{
+    struct json_value reader;
+    const char *counts = erase_counts_text(client, client->answer);
+    say("%s: %s.", title, counts != NULL ? counts : "nothing");
+    for (struct json_iter it = answer_each(client->answer, "erasedReaders");
+         json_next(&it, &reader);) {
+        counts = erase_counts_text(client, reader);
+        say("In the reading queue %s: %s.", answer_text(&client->arena, reader, "queue"),
+            counts != NULL ? counts : "nothing");
+    }
+}
+
+/* Names the readers that the dry run has left. False if they keep the erase from running. */
+static bool erase_check_readers(struct client *client, const struct options *options)
+{
+    struct json_value name, reason;
+    if (answer_is_true(client->answer, "complete"))
+        return true;
+    if (answer_has(client->answer, "reasons")) {
+        for (struct json_iter it = json_iterate(answer_get(client->answer, "reasons"));
+             json_next_member(&it, &name, &reason);)
+            terminal_note("Copies may stay in %s (%s).", answer_text(&client->arena, name, ""),
+                          answer_text(&client->arena, reason, ""));
+    }
+    client->exit_code = CTL_FAILED;
+    if (options->value[OPT_FORCE] != NULL)
+        return true;
+    if (options->value[OPT_DRY_RUN] == NULL)
+        return terminal_error("nothing was erased, because reading queues may keep copies; "
+                              "--force erases the rest");
+    terminal_note("So this needs --force.");
+    return true;
+}
+
 bool command_erase(struct client *client, const struct options *options)
 {
     struct json_value queue;
     client->expected_warning = "queue does not exist";
     if (!queue_look_up(client, options->queue, &queue) || !erase_call(client, options, true))
         return false;
-    const char *counts = erase_counts_text(client);
-    /* Timers can precede their queue, and traces can outlast it. */
-    if (!json_present(queue) && counts == NULL)
+    /* Timers can precede their queue, and traces and copies can outlast it. */
+    if (!json_present(queue) && erase_counts_text(client, client->answer) == NULL &&
+        answer_is_true(client->answer, "complete"))
         return client_not_found(client, "queue", options->queue);
-    terminal_note("To erase permanently: %s.", counts != NULL ? counts : "nothing");
-    terminal_note("Backups and copies in other queues stay. A later push creates the partition "
-                  "again.");
-    const char *readers = removal_names(&client->arena, answer_each(client->answer, "readers"), "");
-    if (readers != NULL)
-        terminal_note("Afterwards, erase the copies in this order: %s. Do not erase the partition "
-                      "Default of a job queue, which holds other jobs too.",
-                      readers);
+    erase_report(client, terminal_note, "To erase permanently");
+    terminal_note("Backups, and what consumers have written elsewhere, stay. A later push creates "
+                  "the partition again.");
     bool dry_run = options->value[OPT_DRY_RUN];
-    if (!removal_confirm(client, options, queue) ||
+    if (!erase_check_readers(client, options) || !removal_confirm(client, options, queue) ||
         (!dry_run && !erase_call(client, options, false)))
         return false;
-    counts = erase_counts_text(client);
     if (options->value[OPT_JSON])
         terminal_print("%.*s", SLICE_ARGS(client->answer.raw));
     else if (!dry_run)
-        terminal_print("Erased: %s.", counts != NULL ? counts : "nothing");
+        erase_report(client, terminal_print, "Erased");
     return true;
 }
 

@@ -3,8 +3,8 @@
 -- Algorithm:  a wider condition shows more of a source, so every change of a reader's intake needs
 --             the right to each source that it keeps.
 -- Raises:     SQLSTATE 22R02 and 22R06, and those of reader_link_v1
--- Tables:     queue_sources (update), those of reader_link_v1 and reader_unlink_v1
--- Locks:      its rows of queue_sources, and those of the two functions. The caller holds the
+-- Tables:     queue_sources (update), those of the functions called
+-- Locks:      its rows of queue_sources, and those of the functions called. The caller holds the
 --             queue's row, and the lock of readers_turn_v1 if the sources change.
 create or replace function queen.reader_configured_v1(p_old queen.queues, p_new queen.queues)
 returns void
@@ -22,13 +22,18 @@ begin
             left(queen.name_plain_v1(p_new.name), 64)
             using errcode = '22R02';
     end if;
+
+    -- 2. Record where its copies go, which also depends on other options than those of a reader.
+    if p_new.reads_from is not null then
+        perform queen.reader_origins_add_v1(p_new);
+    end if;
     if (p_old.reads_from, p_old.reads_where, p_old.reads_partition_by)
         is not distinct from (p_new.reads_from, p_new.reads_where, p_new.reads_partition_by)
     then
         return;
     end if;
 
-    -- 2. Check the caller's rights.
+    -- 3. Check the caller's rights.
     select listed.name
     into v_name
     from queen.reader_sources_v1(p_new) as listed
@@ -41,7 +46,7 @@ begin
         raise exception 'from needs a queue with a name' using errcode = '22023';
     end if;
 
-    -- 3. Count anew for each source whose condition changes.
+    -- 4. Count anew for each source whose condition changes.
     update queen.queue_sources link
     set condition_version = link.condition_version + 1
     from queen.reader_sources_v1(p_new) as listed
@@ -51,7 +56,7 @@ begin
       and link.source_id = source.id
       and listed.condition is distinct from earlier.condition;
 
-    -- 4. Remove and add sources.
+    -- 5. Remove and add sources.
     for v_link in
         select link.*
         from queen.queue_sources link

@@ -2,8 +2,9 @@
 --
 -- Parameters: p_force  it may have readers. They lose it from their option `from`.
 -- Raises:     that of source_delete_check_v1
--- Tables:     queues (update), queue_sources (read), those of reader_unlink_v1
+-- Tables:     queues (update), queue_sources (read), those of the functions called
 -- Locks, in order: the queue's row FOR UPDATE, the rows of its readers, those of reader_unlink_v1
+--             and reader_origins_pass_on_v1
 create or replace function queen.readers_detach_v1(p_queue text, p_force boolean)
 returns void
 language plpgsql
@@ -29,5 +30,6 @@ begin
     for v_link in select * from queen.queue_sources link where link.reader_id = v_id loop
         perform queen.reader_unlink_v1(v_link);
     end loop;
+    perform queen.reader_origins_pass_on_v1(v_id, p_queue);
 end
 $$;

@@ -1,34 +1,44 @@
--- erase_readers_v1: the queues that read this one, directly or through others. An erase leaves
--- their copies.
+-- erase_readers_v1: the queues that may hold copies of a partition, each after its sources.
 --
--- Returns:    names   a JSON array of those that the caller may see, each after its sources; NULL
---                 if there is none
---             hidden  how many others there are
--- Tables:     queues, queue_sources (read)
+-- Parameters: p_override  the call also erases in protected readers
+-- Returns:    name    the stored one; NULL if the token does not cover the queue
+--             reason  as erase_reader_reason_v1
+-- Tables:     those of the functions called (read)
 -- Locks:      none
-create or replace function queen.erase_readers_v1(p_queue text, out names text, out hidden bigint)
-language sql stable
-set enable_seqscan = off set enable_bitmapscan = off
+create or replace function queen.erase_readers_v1(
+    p_queue text, p_partition text, p_override boolean
+)
+returns table (name text, reason text)
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set jit = off
 as $$
-    with recursive below (id, steps) as (
-        select queues.id, 0
-        from queen.queues
-        where queues.name = p_queue
-        union
-        select link.reader_id, below.steps + 1
-        from below
-        join queen.queue_sources link on link.source_id = below.id
-    ),
-    readers as (
-        select (select queues.name from queen.queues where queues.id = below.id) as name,
-               max(below.steps) as steps
-        from below
-        where below.steps > 0
-        group by below.id
-    )
-    select to_json(
-               array_agg(queen.name_plain_v1(readers.name) order by readers.steps, readers.name)
-                   filter (where queen.scope_has_v1(readers.name)))::text,
-           count(*) filter (where not queen.scope_has_v1(readers.name))
-    from readers;
+declare
+    v_waiting text[] := queen.erase_holders_v1(p_queue, p_partition);
+    c_holders constant text[] := v_waiting || p_queue;
+    v_erased text[] := array[p_queue];
+    v_ready text[];
+    v_reader text;
+begin
+    while v_waiting <> '{}' loop
+        -- Take those that wait for no source, or all if they form a loop.
+        select coalesce(array_agg(waiting.name order by waiting.name), v_waiting)
+        into v_ready
+        from unnest(v_waiting) as waiting (name)
+        where not exists (
+            select
+            from queen.erase_origins_v1(p_partition) as origin
+            where origin.reader = waiting.name and origin.source = any (v_waiting)
+        );
+        foreach v_reader in array v_ready loop
+            reason := queen.erase_reader_reason_v1(
+                v_reader, p_partition, c_holders, v_erased, p_override);
+            name := case when reason is distinct from 'hidden' then v_reader end;
+            return next;
+            if reason is null then
+                v_erased := v_erased || v_reader;
+            end if;
+            v_waiting := array_remove(v_waiting, v_reader);
+        end loop;
+    end loop;
+end
 $$;

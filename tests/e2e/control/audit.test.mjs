@@ -32,7 +32,7 @@ const audited = {
     'DELETE api/v1/queues/:/clear': (w) => [`${V1}/queues/${QUEUE}/clear?partition=${w.mark}`, undefined,
         { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
     'POST api/v1/queues/:/erase': (w) => [`${V1}/queues/${QUEUE}/erase`, { partition: w.mark },
-        { message: 'partition.erase', count: '8', queue: QUEUE, partition: w.mark }],
+        { message: 'partition.erase', count: '8', queue: QUEUE, partition: w.mark, force: 'false', complete: 'true' }],
     'POST api/v1/queues/:/truncate': async (w) => {
         await w.ok('POST', `${V1}/push`, { items: [1, 2].map((payload) => ({ queue: 'ordered', partition: w.mark, payload })) });
         return [`${V1}/queues/ordered/truncate`, { partition: w.mark, beforeOffset: 1, force: true },

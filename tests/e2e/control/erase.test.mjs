@@ -191,7 +191,7 @@ describe('erasing a partition', () => {
         try {
             await c.instance.psql(`select queen.push('${queue}', '${partition}', '1'::json)`);
             const answer = await send(queue, { partition });
-            assert.deepEqual(answer.json, { success: true, dryRun: false, queue, partition, counts: { ...NOTHING, timers: 1, outbox: 1 } });
+            assert.deepEqual(answer.json, { success: true, dryRun: false, queue, partition, counts: { ...NOTHING, timers: 1, outbox: 1 }, complete: true });
             assert.match(answer.headers['queen-warning'], /queue does not exist/);
             assert.equal(await pushOne({ queue, partition, transactionId: 'spooled' }), 'buffered');
             assertError(await send(queue, { partition }), 503, /still in the spool until maintenance ends/);
@@ -204,6 +204,24 @@ describe('erasing a partition', () => {
         }, 'the spool has drained');
         assert.equal(answer.json.counts.messages, 1);
         assert.deepEqual(await rowsHolding(c.instance, [partition]), {});
+    });
+
+    it('covers the readers that come while it runs, and refuses to leave one unnamed', async () => {
+        const [queue, mirror, keyed] = [unique(), unique(), unique()];
+        await pushOne({ queue, partition: 'p', transactionId: 'a' });
+        await pushOne({ queue: mirror, partition: 'p', transactionId: 'a' });
+        await trace(await pop(queue, 'p')); // for the erase to stop at
+        const release = await hold(c.instance, STOP_ERASE_AFTER_DROP), erasing = send(queue, { partition: 'p' });
+        try {
+            await blocked(c.instance, 1);
+            await far.queen.configure(mirror, { from: queue });
+            await far.queen.configure(keyed, { from: queue, partitionBy: 'data.id' });
+        } finally {
+            await release();
+        }
+        const answer = await erasing;
+        assertError(answer, 409, /partition was erased, but/);
+        assert.deepEqual([answer.json.readers, await erase(mirror, 'p', true)], [[keyed], NOTHING]);
     });
 
     it('erases or keeps each push that races with it, and fails none', async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unique, useQueen } from '../../lib/queen.mjs';
-import { copies, idsByPartition, newQueue, pushEvents } from '../../lib/readers.mjs';
+import { caughtUp, copies, idsByPartition, newQueue, pushEvents } from '../../lib/readers.mjs';
 import { finish } from '../ctl/program.mjs';
 
 describe('queenctl', { concurrency: 4 }, () => {
@@ -71,14 +71,20 @@ describe('queenctl', { concurrency: 4 }, () => {
         assert.deepEqual([(await page(source)).status, (await stored(reader)).from], [404, [other]]);
     });
 
-    it('names the readers whose copies an erase leaves', async () => {
-        const source = await queue(), reader = unique('é');
-        await c.queen.configure(reader, { from: source });
-        for (const flag of ['--dry-run', '--yes']) {
-            const { err } = await ctl(['erase', source, '--partition', 'p', flag], { warns: true });
-            assert.match(err, /warning: reading queues keep their copies/);
-            assert.ok(err.includes(reader), err);
-            assert.match(err, /Do not erase the partition Default of a job queue/);
-        }
+    it('erases the copies too, and needs --force if some may stay', async () => {
+        const source = await queue(), mirror = await queue({ from: source }), jobs = unique('é');
+        await c.queen.configure(jobs, { from: source, profile: 'jobs' });
+        await pushEvents(c.queen, source, [['1', {}, 'p']]);
+        await caughtUp(c.queen, source, mirror);
+        const erase = (flags, expected) => ctl(['erase', source, '--partition', 'p', ...flags], { warns: true, ...expected });
+        const counted = new RegExp(`${mirror}: messages 1`), named = new RegExp(`${jobs}.*--force`, 's');
+        const { err } = await erase(['--dry-run']);
+        assert.match(err, counted);
+        assert.match(err, named);
+        assert.match((await erase(['--yes'], { code: 1 })).err, named);
+        assert.match((await erase(['--force'], { code: 1 })).err, /--yes/);
+        const forced = await erase(['--force', '--yes']);
+        assert.match(forced.out, counted);
+        assert.ok(forced.err.includes(jobs), forced.err);
     });
 });

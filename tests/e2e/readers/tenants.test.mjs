@@ -11,7 +11,7 @@ const fileOf = (optionsByQueue) => ({ queues: Object.fromEntries(Object.entries(
 const CHAIN = fileOf({ orders: {}, big: { from: 'orders' }, mail: { from: ['big', 'orders'], profile: 'jobs' } });
 
 describe('the reading queues of a tenant', () => {
-    const c = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant', JWT_QUEUES_CLAIM: 'queues' } });
+    const c = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant', JWT_QUEUES_CLAIM: 'queues', QUEEN_LOG_FORMAT: 'json' } });
 
     async function admin(claims) {
         const token = await sign({ role: 'admin', sub: 'admin', queues: ['*'], ...claims });
@@ -46,12 +46,29 @@ describe('the reading queues of a tenant', () => {
         assert.match(json.error, /^queue "mine"/);
     });
 
-    it('are only counted in the warning of an erase, if the token does not cover them', async () => {
-        const { tenant } = await tenantWithChain(), narrow = await admin({ tenant, queues: ['orders', 'mail'] });
-        const { json, headers } = await narrow.send('POST', '/api/v1/queues/orders/erase', { partition: 'p' });
-        assert.deepEqual(json.readers, ['mail']);
-        assert.match(headers['queen-warning'], /does not cover keep their copies: 1/);
-        assert.doesNotMatch(headers['queen-warning'], /big/);
+    it('are neither erased nor named if the token does not cover them, and the erase is incomplete', async () => {
+        const owner = await tenantWithChain(), narrow = await admin({ tenant: owner.tenant, queues: ['orders', 'mail'] });
+        await passEvent(owner);
+        const erase = (who, queue, fields) => who.send('POST', `/api/v1/queues/${queue}/erase`, { partition: 'Default', ...fields });
+        const refused = await erase(narrow, 'orders'), forced = await erase(narrow, 'orders', { force: true });
+        assert.deepEqual([refused.status, forced.status, forced.json.complete, forced.json.readers], [409, 200, false, ['mail']]);
+        for (const text of [refused.json.error, forced.headers['queen-warning']]) assert.match(text, /token does not cover/);
+        assert.doesNotMatch(refused.text + forced.text + forced.headers['queen-warning'], /big/);
+        assert.equal((await erase(owner, 'big', { dryRun: true })).json.counts.messages, 1);
+    });
+
+    it('are erased with their source, each with an audit line, and those of another tenant stay', async () => {
+        const [owner, other] = [await tenantWithChain(), await tenantWithChain()];
+        const erase = (who, fields) => who.ok('POST', '/api/v1/queues/orders/erase', { partition: 'Default', force: true, ...fields });
+        await passEvent(owner);
+        await passEvent(other);
+        for (const { erasedReaders } of [await erase(owner), await erase(other, { dryRun: true })]) {
+            assert.deepEqual(erasedReaders.map(({ queue, counts }) => [queue, counts.messages]), [['big', 1]]);
+        }
+        const lines = c.instance.log('worker').split('\n').filter((line) => line.endsWith('}')).map((line) => JSON.parse(line))
+            .filter((line) => line.message === 'partition.erase' && line.outcome === 'done' && [owner.tenant, other.tenant].includes(line.tenant));
+        assert.deepEqual(lines.map(({ queue, source, force, complete }) => [queue, source, force, complete]),
+            [['big', 'orders', undefined, undefined], ['orders', undefined, 'true', 'false']]);
     });
 
     it('keep queenctl from deleting their source, also if the token does not cover them', async () => {

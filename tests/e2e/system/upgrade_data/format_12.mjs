@@ -28,6 +28,17 @@ export const FORMAT_12 = {
         };
     },
 
+    async 'readers, of which an erase must know where they put their copies'() {
+        const readers = { jobs: { profile: 'jobs' }, keyed: { partitionBy: 'data.id' }, plain: {}, spread: { spread: 2 } };
+        await queen.configure('erased.source');
+        for (const [name, options] of Object.entries(readers)) await queen.configure(`erased.${name}`, { from: 'erased.source', ...options });
+        const left = async (partition) => (await post('/api/v1/queues/erased.source/erase', { partition, force: true })).readers;
+        return async () => {
+            assert.deepEqual(await left('p'), ['erased.jobs', 'erased.keyed']);
+            assert.deepEqual(await left('Default'), ['erased.jobs', 'erased.keyed', 'erased.spread']);
+        };
+    },
+
     async 'conditions with or, not, contains, an array and an empty list'() {
         const forms = [
             ['data.n = 1 or data.n = 2', ['one', 'two']],
