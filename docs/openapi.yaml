@@ -442,7 +442,7 @@ tags:
       - If its message cannot be stored, the timer is retried without limit, after 1 s and doubling up to a minute. `lastError` has the reason.
       - A cancel that loses the race against the firing or another cancel reports `too_late`.
       - Deleting a queue deletes its timers.
-      - A write-only token can schedule timers. A `cancel` in its batch gets 403.
+      - A write-only token can schedule timers. A `cancel` in its batch gets 403. So does a batch that would replace a retry or another caller's timer, with the reason `timers_not_owner`.
   - name: Schedules
     description: |
       recipes/delays-and-schedules.md describes cron expressions. Any kind of space may separate their fields.
@@ -1866,7 +1866,7 @@ paths:
         - Its leases end, and acks, stream cycles and traces that name its `partitionId` are refused. A later push creates it again, with another id and from offset 0.
         - The call first waits until this host's spool has no message of the partition.
         - Any other field or query parameter gets 400, because it may be a misspelt `dryRun`.
-        - Reading queues keep their copies. The answer warns of them, also in a dry run.
+        - It also erases the partition of the same name in reading queues. If one may keep copies, the call needs `force`. A dry run only warns of that.
         - `Default` includes a queue's jobs. recipes/erasing.md lists what stays.
       tags: [Queues]
       x-access: admin
@@ -1882,6 +1882,8 @@ paths:
               additionalProperties: false
               properties:
                 partition: {$ref: '#/components/schemas/Name'}
+                force: {type: boolean, default: false, description: Erase although reading queues may keep copies. Those queues stay as they are.}
+                override: {type: boolean, default: false, description: Also erase in protected reading queues.}
                 dryRun: {type: boolean, default: false, description: Only count.}
       responses:
         '200':
@@ -1890,31 +1892,37 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [success, dryRun, queue, partition, counts]
+                required: [success, dryRun, queue, partition, counts, complete]
                 properties:
                   success: {type: boolean}
                   dryRun: {type: boolean}
                   queue: {type: string}
                   partition: {type: string}
-                  counts:
-                    type: object
-                    required: [messages, retries, deadLetters, timers, schedules, outbox, traces, cursors, streamState, jobHistory, dedupRecords]
-                    properties:
-                      messages: {type: integer, description: Consumed ones included.}
-                      retries: {type: integer, description: 'Open retries, replays and running jobs, once for each group.'}
-                      deadLetters: {type: integer}
-                      timers: {type: integer, description: 'Timers and delayed pushes, also cancelled and held jobs.'}
-                      schedules: {type: integer}
-                      outbox: {type: integer, description: Messages of the SQL outbox that have not reached the log.}
-                      traces: {type: integer}
-                      cursors: {type: integer}
-                      streamState: {type: integer, description: Keys of stream queries.}
-                      jobHistory: {type: integer, description: Attempts with their results.}
-                      dedupRecords: {type: integer, description: 'The hashes of a pushed batch count as one, as does a receipt or a key.'}
-                  readers:
+                  counts: {$ref: '#/components/schemas/EraseCounts'}
+                  complete: {type: boolean, description: False if a reading queue may keep copies.}
+                  erasedReaders:
                     type: array
-                    items: {type: string}
-                    description: The queues that read this one, directly or through others, each after its sources. It omits those that the token does not cover, and is absent if none is left.
+                    description: The reading queues that the call covers, each after its sources. It is absent if there is none.
+                    items:
+                      type: object
+                      required: [queue, counts]
+                      properties:
+                        queue: {type: string}
+                        counts: {$ref: '#/components/schemas/EraseCounts'}
+                  readers: {$ref: '#/components/schemas/EraseReadersLeft'}
+                  reasons: {$ref: '#/components/schemas/EraseReasons'}
+        '409':
+          description: A reading queue may keep copies. Nothing was erased, unless the readers changed during the call, which `error` then says.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [error, code]
+                properties:
+                  error: {type: string}
+                  code: {type: string, enum: [has_readers]}
+                  readers: {$ref: '#/components/schemas/EraseReadersLeft'}
+                  reasons: {$ref: '#/components/schemas/EraseReasons'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/queues/{queue}/truncate:
     post:
@@ -7481,6 +7489,29 @@ components:
       description: >-
         Present while a group that a pop by namespace or task, or a seek, has subscribed has not popped this queue. It keeps its place and holds retention.
         It counts for the queue's `pending`, `maxSize`, flows and the job routes' default group only in the partitions where a seek or a position has placed it.
+    EraseCounts:
+      type: object
+      required: [messages, retries, deadLetters, timers, schedules, outbox, traces, cursors, streamState, jobHistory, dedupRecords]
+      properties:
+        messages: {type: integer, description: Consumed ones included.}
+        retries: {type: integer, description: 'Open retries, replays and running jobs, once for each group.'}
+        deadLetters: {type: integer}
+        timers: {type: integer, description: 'Timers and delayed pushes, also cancelled and held jobs.'}
+        schedules: {type: integer}
+        outbox: {type: integer, description: Messages of the SQL outbox that have not reached the log.}
+        traces: {type: integer}
+        cursors: {type: integer}
+        streamState: {type: integer, description: Keys of stream queries.}
+        jobHistory: {type: integer, description: Attempts with their results.}
+        dedupRecords: {type: integer, description: 'The hashes of a pushed batch count as one, as does a receipt or a key.'}
+    EraseReadersLeft:
+      type: array
+      items: {type: string}
+      description: The queues that may keep copies, each after its sources. It omits those that the token does not cover, and is absent if none is left.
+    EraseReasons:
+      type: object
+      description: For each of `readers`, why the erase leaves it. recipes/erasing.md explains the values.
+      additionalProperties: {type: string, enum: [repartitioned, shared, stopped, indirect, protected]}
     UnfinishedGroups:
       type: array
       description: The groups that had not finished the messages of a truncation, the furthest behind first.
