@@ -265,8 +265,8 @@ bool command_erase(struct client *client, const struct options *options)
         answer_is_true(client->answer, "complete"))
         return client_not_found(client, "queue", options->queue);
     erase_report(client, terminal_note, "To erase permanently");
-    terminal_note("Backups, and what consumers have written elsewhere, stay. A later push creates "
-                  "the partition again.");
+    terminal_note("Backups and copies that consumers have made stay. A later push creates the "
+                  "partition again.");
     bool dry_run = options->value[OPT_DRY_RUN];
     if (!erase_check_readers(client, options) || !removal_confirm(client, options, queue) ||
         (!dry_run && !erase_call(client, options, false)))

@@ -95,7 +95,7 @@ static void erase_write_readers(const struct erase_target *readers, struct buf *
     for (const struct erase_target *reader = readers; reader != NULL; reader = reader->next) {
         BUF_PUT_LITERAL(body, "{\"queue\":");
         json_write_string(body, scope_plain_name(reader->queue));
-        buf_printf(body, ",\"counts\":%.*s}%c", SLICE_ARGS(reader->counts),
+        buf_printf(body, ",\"counts\":%.*s}%c", SLICE_WHOLE(reader->counts),
                    reader->next != NULL ? ',' : ']');
     }
 }

@@ -76,9 +76,13 @@ void erase_plan_write_left(const PGresult *plan, struct buf *body)
         buf_putc(&codes, ':');
         json_write_string(&codes, pg_get_bytes(plan, row, PLAN_REASON));
     }
-    if (names.n > 0)
-        buf_printf(body, ",\"readers\":%.*s],\"reasons\":%.*s}", SLICE_ARGS(buf_slice(&names)),
-                   SLICE_ARGS(buf_slice(&codes)));
+    if (names.n > 0) {
+        BUF_PUT_LITERAL(body, ",\"readers\":");
+        buf_put_slice(body, buf_slice(&names));
+        BUF_PUT_LITERAL(body, "],\"reasons\":");
+        buf_put_slice(body, buf_slice(&codes));
+        buf_putc(body, '}');
+    }
     buf_free(&names);
     buf_free(&codes);
 }

@@ -14,9 +14,9 @@ struct timer_owner timer_owner_of(struct worker *w, struct request *r)
     struct slice subject = scope_caller(r)->subject, user = request_head(r)->user;
     struct buf name = {0};
     if (subject.n > 0)
-        buf_printf(&name, "sub:%.*s", SLICE_ARGS(subject));
+        buf_printf(&name, "sub:%.*s", SLICE_WHOLE(subject));
     else if (user.n > 0)
-        buf_printf(&name, "user:%.*s", SLICE_ARGS(user));
+        buf_printf(&name, "user:%.*s", SLICE_WHOLE(user));
     return (struct timer_owner){.name = payload_keep(request_arena(r), &name),
                                 .is_confined = !gate_allows(w->gate, r, ACCESS_READ_WRITE),
                                 .may_find_ids = subject.n > 0};

@@ -128,6 +128,12 @@ describe('a source and its reader', { concurrency: 4 }, () => {
         assert.deepEqual((await erase(source)).json.readers.sort(), [first, second].sort());
     });
 
+    it('an erase names all readers, however long their names are', async () => {
+        const source = await queue(), reasons = {};
+        for (const letter of 'abc') reasons[await newQueue(c.queen, { from: source, profile: 'jobs' }, letter.repeat(450))] = 'repartitioned';
+        assert.deepEqual((await erase(source)).json.reasons, reasons);
+    });
+
     it('an erase covers a protected reader only with override', async () => {
         const source = await queue(), reader = await queue({ from: source, protected: true });
         await push(source, ['1', {}, 'p']);
