@@ -1,7 +1,7 @@
 -- configure_client_defaults_v1: the options of a call that its caller may not have set.
 --
--- Parameters: p_partly  five of the nine at their defaults suffice, because JavaScript leaves out
---                 an option that its caller has set to undefined
+-- Parameters: p_partly  five of the nine suffice, because JavaScript leaves out an option
+--                 that its caller has set to undefined
 -- Returns:    create() of the JavaScript, Python and PHP clients always sends nine options. If the
 --             call has all of them, their defaults in those clients; otherwise an empty object.
 create or replace function queen.configure_client_defaults_v1(
@@ -12,8 +12,7 @@ language sql immutable
 as $$
     select case
         when p_options ?& array(select jsonb_object_keys(sent))
-            or p_partly
-            and (select count(*) from jsonb_each(sent) where p_options -> key = value) >= 5
+            or p_partly and (select count(*) from jsonb_each(sent) where p_options ? key) >= 5
             then sent
         else '{}'
     end

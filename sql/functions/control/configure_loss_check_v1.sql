@@ -14,8 +14,7 @@ returns void
 language plpgsql stable
 as $$
 declare
-    c_deleting constant text[] :=
-        '{retentionEnabled,retentionSeconds,retentionBytes,maxWaitTimeSeconds,retentionKeepLast}';
+    c_deleting constant text[] := queen.options_deleting_v1();
     v_refused record;
 begin
     if not p_changed && (c_deleting || text 'from') then

@@ -3,8 +3,8 @@
 -- Parameters: p_last  NULL = the queue has had no definition
 --             p_admin  as of configure_v2
 -- Returns:    as queues_apply_v1
--- Algorithm:  a worker gets a warning instead of the refusal of configure_loss_check_v1, because it
---             must start in order to run the jobs that stand in the way.
+-- Algorithm:  a worker must start in order to run the jobs that stand in the way of a new limit. So
+--             if configure_loss_check_v1 refuses, its definition keeps the last one's limits.
 -- Tables:     queue_definitions (update), those of configure_v2
 -- Locks:      the caller holds the queue
 create or replace function queen.definition_options_merge_v1(
@@ -16,6 +16,7 @@ as $$
 declare
     v_changes jsonb;
     v_result record;
+    v_harmless jsonb;
 begin
     if p_last is null and queen.queue_is_read_in_order_v1(p_queue) then
         return query
@@ -59,7 +60,19 @@ begin
             if not p_of_worker then
                 raise;
             end if;
-            return query select 'warning', 'its options stay as they are: ' || sqlerrm, null, null;
+            return query select 'warning', 'its limits stay as they are: ' || sqlerrm, null, null;
+            select (p_new - queen.options_deleting_v1())
+                || coalesce(jsonb_object_agg(last.key, last.value), '{}')
+            into v_harmless
+            from jsonb_each(p_last) as last
+            where last.key = any (queen.options_deleting_v1());
+            if v_harmless <> p_new then
+                return query
+                select *
+                from queen.definition_options_merge_v1(
+                    p_queue, p_last, v_harmless, p_admin, p_of_worker) as rest
+                where rest.kind <> 'warning';
+            end if;
             return;
         end;
         return query select 'warning', jsonb_array_elements_text(v_result.warnings), null, null;

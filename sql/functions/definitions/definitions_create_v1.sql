@@ -6,8 +6,8 @@
 --             p_locks_all          it locks every queue that exists, not only the bare ones
 --             p_admin              as of configure_v2
 -- Returns:    as queues_apply_v1
--- Algorithm:  if the options would delete jobs of a bare queue, a caller who is no admin counts as
---             one that may only push. A refusal would fail every add of the task.
+-- Algorithm:  if the options would delete jobs of a bare queue, a caller who is no admin sets
+--             all but the limits. A refusal would fail every add of the task.
 -- Raises:     as queue_file_options_v1, and 22023 for the option from; also for a queue that exists
 -- Tables:     those of job_queue_create_v1
 -- Locks, in order: new queues by name, existing ones FOR UPDATE by id
@@ -55,7 +55,10 @@ begin
                 from queen.job_queue_create_v1(queue_name, v_options, p_admin);
                 v_withheld := '{}';
             exception when sqlstate '22L01' then
-                null;
+                v_withheld := array(
+                    select listed.option
+                    from unnest(v_withheld) as listed (option)
+                    where listed.option = any (queen.options_deleting_v1()));
             end;
         end if;
         if not p_may_configure or v_withheld <> '{}' then

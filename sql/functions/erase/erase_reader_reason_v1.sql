@@ -20,11 +20,13 @@ as $$
         when not bool_or(origin.has_copies and origin.is_read) then 'stopped'
         when bool_or(origin.has_copies and origin.source <> all (p_erased)) then 'indirect'
         when bool_or(
-            not origin.has_copies
-            and (origin.moves
-                 or not origin.is_read
-                 or not queen.scope_has_v1(origin.source)
-                 or queen.erase_finds_partition_v1(origin.source, p_partition)))
+            case
+                when origin.has_copies then false
+                when not origin.is_read then queen.erase_finds_partition_v1(p_reader, p_partition)
+                else origin.moves
+                    or not queen.scope_has_v1(origin.source)
+                    or queen.erase_finds_partition_v1(origin.source, p_partition)
+            end)
             then 'shared'
         when not p_override
             and (select queues.protected from queen.queues where queues.name = p_reader)

@@ -126,7 +126,7 @@ describe('the other routes', { concurrency: 4 }, () => {
         });
     }
 
-    it('a worker starts with the stored options and a warning, so that it can run the jobs', async () => {
+    it('a worker starts with the stored limits and a warning, so that it can run the jobs', async () => {
         const queue = await oldQueue({ profile: 'jobs' });
         const start = () => post('service', `workers/${unique()}/definitions`, file(queue));
         assert.match((await start()).json.warnings.map(({ text }) => text).join(), /maxWaitTimeSeconds.* would delete 3 unread/);
@@ -136,7 +136,20 @@ describe('the other routes', { concurrency: 4 }, () => {
         assert.equal((await optionsOf(queue)).maxWaitTimeSeconds, HOUR);
     });
 
-    it("a task's first use of a queue that its jobs have created goes on without the options", async () => {
+    for (const [what, route, prepare] of [
+        ['a worker', () => `workers/${unique()}/definitions`, () => {}],
+        ["a task's first use", () => 'definitions/create', (queue) => makeUnconfigured(c.instance, queue)],
+    ]) {
+        it(`${what} still sets the options that delete nothing`, async () => {
+            const queue = await oldQueue({ profile: 'jobs' });
+            await prepare(queue);
+            assertDone(await post('service', route(), { queues: { [queue]: { options: { maxWaitTimeSeconds: HOUR, retryLimit: 0 } } } }));
+            const { maxWaitTimeSeconds, retryLimit } = await optionsOf(queue);
+            assert.deepEqual([maxWaitTimeSeconds, retryLimit], [0, 0]);
+        });
+    }
+
+    it("a task's first use of a queue that its jobs have created goes on without the limits", async () => {
         const queue = await oldQueue({ profile: 'jobs' });
         await makeUnconfigured(c.instance, queue);
         const { warnings } = (await post('service', 'definitions/create', file(queue))).json;

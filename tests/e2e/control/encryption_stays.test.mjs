@@ -34,6 +34,7 @@ describe('an encrypted queue', { concurrency: true }, () => {
         ['create()', configure(NINE), true, 300],
         ['config().create()', configure({ ...NINE, leaseTime: 60, deadLetterQueue: true }), true, 60],
         ['config() with undefined values', configure({ ...NINE, leaseTime: undefined, retryLimit: undefined }), true, 5],
+        ['config() with own and undefined values', configure({ ...NINE, leaseTime: 60, retryLimit: 5, priority: 1, maxSize: 9, retentionSeconds: undefined }), true, 60],
         ['config() with a profile', configure({ ...NINE, profile: 'jobs', leaseTime: 60 }), true, 60],
         ['create() in mode replace', configure(NINE, { mode: 'replace' }), true, 300],
         ['mode replace', configure({}, { mode: 'replace' }), true, 300],

@@ -98,9 +98,18 @@ describe('a source and its reader', { concurrency: 4 }, () => {
         const source = await queue(), other = await queue();
         const moved = await newQueue(c.queen, { from: source, partitionBy: 'data.item' }, 'a');
         const merged = await newQueue(c.queen, { from: [source, other] }, 'b');
+        await push(other, ['1', {}, 'p']);
+        await caughtUp(c.queen, other, merged);
         await c.queen.configure(moved, { partitionBy: 'same' });
         await c.queen.configure(merged, { from: source });
         await assertLeaves(source, { [moved]: 'repartitioned', [merged]: 'shared' });
+    });
+
+    it('an earlier source does not stand in the way of a partition that the reader lacks', async () => {
+        const source = await queue(), other = await queue(), merged = await queue({ from: [source, other] });
+        await c.queen.configure(merged, { from: source });
+        const { status, json } = await erase(source);
+        assert.deepEqual([status, json.complete], [200, true]);
     });
 
     const ENDINGS = {
