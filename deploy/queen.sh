@@ -484,9 +484,9 @@ reload() {
     place_find "$place" || die "no instance in $place"
     lock
     [ -S "$RUN/pool.sock" ] || die "the instance in $RUN is stopped or too old to reload: $command down, then $command up"
-    (adopt_address && check_former_address)
     (refuse_changed_environment)
     installed || check_with_new_build
+    (adopt_address && check_former_address)
     copy_programs
     if installed; then
         instance_queenctl reload

@@ -62,16 +62,17 @@ restart_is_unfinished() {
     [ -e "$RUN/$RESTART_MARKER" ] && { [ "$starter" = nobody ] || processes_of "$RUN/log/" >/dev/null; }
 }
 
-# For a checkout, before its programs are replaced: the new build checks the settings as the pool has them.
+# For a checkout, before its programs are replaced: the new build checks the settings as the pool has them, and the queues.
 check_with_new_build() {
     local said code=0
     put_program queenctl.next <"$programs/queenctl"
     # shellcheck disable=SC2016
-    said=$(as_user env -i PATH="$PATH" HOME="${HOME:-}" bash -c '. "$0/environment" && exec "$0/bin/queenctl.next" check' "$RUN" 2>&1) || code=$?
+    said=$(as_user env -i PATH="$PATH" HOME="${HOME:-}" \
+        bash -c '. "$0/environment" && "$0/bin/queenctl.next" check && "$0/bin/queenctl.next" migrate --check' "$RUN" 2>&1) || code=$?
     remove "$RUN/bin/queenctl.next"
     [ $code -ne 0 ] || return 0
     echo "$said" >&2
-    die "nothing was changed. Correct the settings file and run $upgrade_command, or change the environment with make down and make up"
+    die "nothing was changed. Correct the error above and run $upgrade_command. To change the environment, run make down and make up"
 }
 
 # The start gets this command's environment, which may have more settings than the instance had.

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "ctl/ctl.h"
 #include "ctl/instance.h"
+#include "ctl/migrate_steps.h"
 #include "ctl/mint.h"
 #include "ctl/remote/remote.h"
 #include "ctl/remote/terminal.h"
@@ -55,6 +56,8 @@ static bool at_most(const char *flag, int argc, char **argv)
 
 static int migrate_command(const struct settings *settings, int argc, char **argv)
 {
+    if (argc == 2 && strcmp(argv[1], "--check") == 0)
+        return migrate_steps_run(settings);
     return at_most("--allow-newer", argc, argv) ? migrate_run(settings, argc == 2) : CTL_USAGE;
 }
 
@@ -296,11 +299,12 @@ static const struct command commands[] = {
      "It also waits for an empty spool, and fails after SECONDS (60).\n"
      "The host drains until a restart or --undo.",
      drain_command},
-    {TASK_OPERATE, "migrate", "[--allow-newer]",
+    {TASK_OPERATE, "migrate", "[--allow-newer | --check]",
      "Bring the database schema to this release.\n"
      "Safe to repeat, on several hosts at once.\n"
      "A database of a newer release is refused, or left as it is with --allow-newer.\n"
-     "It refuses while hosts are connected that are too old for the new schema.",
+     "It refuses while hosts are connected that are too old for the new schema.\n"
+     "--check changes nothing, and names the queues that need a step of the changelog.",
      migrate_command},
     {TASK_OPERATE, "exec", "COMMAND [ARGUMENT...]",
      "Run a command with the settings file in its environment.", exec_command},

@@ -1,6 +1,8 @@
 /* Finds the queues that need a step of the changelog. */
 #include "ctl/migrate_steps.h"
 
+#include "base/logger.h"
+#include "ctl/ctl.h"
 #include "pg/sql.h"
 
 #include <stdio.h>
@@ -53,4 +55,19 @@ bool migrate_steps_check(PGconn *pg, const struct settings *settings, bool is_se
             return false;
     }
     return true;
+}
+
+int migrate_steps_run(const struct settings *settings)
+{
+    struct err err;
+    int64_t exists;
+    PGconn *pg = ctl_connect_patiently(settings, &err);
+    bool is_ready =
+        pg != nullptr &&
+        sql_number(pg, "select count(to_regclass('queen.schema_migrations'))", &exists, &err) &&
+        (exists == 0 || migrate_steps_check(pg, settings, true, &err));
+    PQfinish(pg);
+    if (!is_ready)
+        logger_error("migrate", "%s", err.text);
+    return is_ready ? CTL_OK : CTL_FAILED;
 }

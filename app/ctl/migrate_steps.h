@@ -27,4 +27,7 @@
 [[nodiscard]] bool migrate_steps_check(PGconn *pg, const struct settings *settings, bool is_serving,
                                        struct err *err);
 
+/* queenctl migrate --check. Returns the exit code. */
+int migrate_steps_run(const struct settings *settings);
+
 #endif

@@ -24,6 +24,7 @@ it('an upgrade names such queues before it stops anything, and a stopped databas
     const reload = run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env });
     await assert.rejects(reload, /Nothing was changed.*SqsManagedSseEnabled.*\(3\): "kms", "policy", "sse"/);
     assert.deepEqual(queen.instance.pids().worker, workers);
+    assert.match(await queen.instance.queenctl('--version'), /1\.2\.0/, 'no program was replaced');
 
     await sqs.ok('SetQueueAttributes', { QueueUrl: sqs.url('kms'), Attributes: { KmsMasterKeyId: '' } });
     await queen.configure('cards', { encryptionEnabled: true });

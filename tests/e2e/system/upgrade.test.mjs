@@ -13,11 +13,11 @@ const FIRST_RELOADED = RELEASES.indexOf('9f7c862c'); // 1.0.0
 
 const url = (database) => `host=${queen.instance.runDir}/postgres user=queen dbname=${database}`;
 
-async function migrateWhileRunning() {
+async function migrateWhileRunning(env) {
     const state = () => queen.instance.psql(`select (select count(*) from queen.schema_migrations),
         (select md5(string_agg(prosrc, '' order by oid)) from pg_proc where pronamespace = 'queen'::regnamespace)`);
     const first = await state();
-    return { ...await queenctl(url('queen'), ['migrate']), changed: await state() !== first };
+    return { ...await queenctl(url('queen'), ['migrate'], env), changed: await state() !== first };
 }
 
 const functionsOf = async (database) => (await run('psql', ['-AtX', '-d', url(database), '-c', `
@@ -47,7 +47,7 @@ for (const commit of RELEASES) {
             for (const name of [...WRITTEN_FIRST, ...Object.keys(stored)]) checks[name] ??= await stored[name]?.();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
-            refusal = await migrateWhileRunning();
+            refusal = await migrateWhileRunning({ QUEEN_ENCRYPTION_KEY: SECOND_RELEASE_SETTINGS.QUEEN_ENCRYPTION_KEY });
 
             queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
             assert.match(await queen.instance.up(), /already up/);

@@ -30,6 +30,7 @@ export const FORMAT_7 = {
             ['asked-plain', { SqsManagedSseEnabled: 'false', ...denyAll }, false, { attributes: denyAll }],
         ];
         for (const [QueueName, Attributes] of queues) await new Sqs(queen).ok('CreateQueue', { QueueName, Attributes });
+        await queen.configure('asked-sse', { encryptionEnabled: true }); // the changelog's step
         return async () => {
             for (const [name, , ...expected] of queues) {
                 const { options } = await get(`/api/v1/resources/queues/${name}`);
