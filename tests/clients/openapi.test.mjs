@@ -102,7 +102,7 @@ async function worlds(queen) {
 }
 
 describe('Schemathesis', () => {
-    const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_POP_MAX_TIMEOUT_MS: '1000' } });
+    const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_POP_MAX_TIMEOUT_MS: '1000', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
     let directory, python;
 
     /* Rejects with the report if a check fails. Without --url, requests would go to the description's server. */

@@ -10,7 +10,7 @@ import { databaseUrl, startPgBouncer, startPostgres } from '../lib/postgres.mjs'
 import { Queen, until } from '../lib/queen.mjs';
 import { queenctl } from '../lib/queenctl.mjs';
 import { caughtUp, copies, placeOf } from '../lib/readers.mjs';
-import { buildRelease, RELEASES, skipUnlessBuilt, skipWithout } from '../lib/release.mjs';
+import { buildRelease, importRelease, RELEASES, skipUnlessBuilt, skipWithout } from '../lib/release.mjs';
 import { scratchDirectory } from './lib/setup.mjs';
 
 const dir = scratchDirectory(), archive = `${dir}/queen.dump`;
@@ -225,7 +225,7 @@ describe('an old backup', () => {
 
 describe('a checkout that still runs an earlier release', () => {
     it('is backed up before its upgrade', { skip: skipWithout(RELEASES.at(-1), 'the backup of an earlier release') }, async (t) => {
-        const old = await startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: `${await buildRelease(RELEASES.at(-1))}/build` } });
+        const old = await (await importRelease(RELEASES.at(-1))).startInstance({ workers: 1, env: { QUEEN_BUILD_DIR: '' } });
         t.after(() => old.stop());
         await expect(0, /backed up/, ['backup', 'running.dump'], { QUEEN_RUN_DIR: old.runDir });
     });

@@ -174,7 +174,8 @@ describe('tenants', () => {
         await c.instance.down();
         c.instance.env.QUEEN_TENANCY_HEADER = 'false';
         await c.instance.up();
-        assert.deepEqual(await snapshot({ ...unnamed, ...tenant('ignored') }), unnamed.before);
+        assert.deepEqual(await snapshot(unnamed), unnamed.before);
+        assertError(await named.send('GET', '/api/v1/dlq'), 403, /tenants are off/);
         await assertApart('GET api/v1/dlq', unnamed, [named]);
         for (const route of scoped.filter((name) => name !== 'POST api/v1/traces')) { // it accepts any id, into the caller's own traces
             for (const keys of [['partitionId'], ['partitionId', 'leaseId', 'letterId', 'queryId']]) {
