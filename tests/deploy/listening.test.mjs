@@ -46,12 +46,16 @@ describe('queenctl check', () => {
             { JWT_SECRET: SECRET },
             { JWT_SECRET_FILE: `${dir}/secret` },
             { JWT_ENABLED: 'false' },
-            { JWT_ENABLED: 'off', JWT_SECRET: SECRET },
+            { JWT_ENABLED: 'off' },
             { QUEEN_NGINX: 'false' },
         ].map((env) => ({ QUEEN_BIND: '0.0.0.0', ...env }));
         for (const env of [...loopback, ...open]) {
             assert.deepEqual(check(env), { status: 0, text: "database: libpq's default\n" }, JSON.stringify(env));
         }
+    });
+
+    it('says when JWT_ENABLED=false outweighs a key', () => {
+        assert.match(check({ JWT_ENABLED: 'false', JWT_SECRET: SECRET }).text, /^warning: the key for tokens has no effect/m);
     });
 });
 

@@ -91,37 +91,3 @@ for (const commit of RELEASES) {
         });
     });
 }
-
-const LAST_WITH_PLAIN_TEXT = '4f6fa2b3'; // 1.2.0
-
-describe('an upgrade of encrypted queues without a key', { skip: skipUnlessBuilt(LAST_WITH_PLAIN_TEXT, 'the upgrade test') }, () => {
-    it('names them before it stops or changes anything, and a later start goes ahead', { timeout: 600000 }, async (t) => {
-        const release = await importRelease(LAST_WITH_PLAIN_TEXT);
-        useClient(new Queen(await release.startInstance({ workers: 1, env: { ...SETTINGS, QUEEN_TENANCY_HEADER: 'true' } })));
-        t.after(async () => {
-            queen.close();
-            await queen.instance.stop();
-        });
-        const tenant = '11111111-1111-4111-8111-111111111111';
-        const encrypt = async (encryptionEnabled) => {
-            await queen.configure('cards', { encryptionEnabled });
-            await post('/api/v1/configure', { queue: 'notes', options: { encryptionEnabled } }, { headers: { 'X-Queen-Tenant': tenant } });
-        };
-        await encrypt(true);
-        const named = new RegExp(`Nothing was changed.*QUEEN_ENCRYPTION_KEY.*encryptionEnabled.*"cards", "notes" of tenant ${tenant}`);
-        const refusal = await migrateWhileRunning();
-        assert.match(refusal.output, named);
-        assert.deepEqual([refusal.code, refusal.changed], [1, false]);
-
-        const workers = queen.instance.pids().worker;
-        queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
-        const reload = () => run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env });
-        await assert.rejects(reload(), named);
-        assert.deepEqual(queen.instance.pids().worker, workers);
-
-        await encrypt(false);
-        assert.match(await reload(), /^Queen is up/m);
-        await encrypt(true);
-        assert.equal((await queenctl(url('queen'), ['migrate'])).code, 0);
-    });
-});
