@@ -204,7 +204,7 @@ describe('the image', { timeout: 900000 }, () => {
 
     for (const [what, env, message, prepare] of [
         ['DATABASE_URL alone', { QUEEN_DATABASE_URL: '', DATABASE_URL: 'postgresql://127.0.0.1:1/app' }, /DATABASE_URL is set, but Queen reads QUEEN_DATABASE_URL/],
-        ['its default address without tokens', { QUEEN_BIND: '', QUEEN_DATABASE_URL: 'host=/nonexistent' }, /QUEEN_BIND=0\.0\.0\.0 .*JWT_ENABLED=false/],
+        ['its default address without tokens', { QUEEN_BIND: '', QUEEN_DATABASE_URL: 'host=/nonexistent user=queen' }, /QUEEN_BIND=0\.0\.0\.0 .*JWT_ENABLED=false/],
         ['no database', { QUEEN_DATABASE_URL: '' }, /set QUEEN_DATABASE_URL/],
         ['a volume that it cannot write', {}, /FILE_BUFFER_DIR=.* must be able to write/, ({ data }) => fs.chmodSync(data, 0o755)],
     ]) {

@@ -11,6 +11,12 @@
 /** @type {Entry[]} */
 export const ADMITTED = [
     {
+        file: 'tests/e2e/docs/migration.test.mjs',
+        test: 'confines a caller by the claim of its token, and not by X-Queen-Scope',
+        error: /403 !== 204/,
+        changelog: 'as does any with `X-Queen-Scope`',
+    },
+    {
         file: 'tests/e2e/core/identity.test.mjs',
         test: 'Supabase',
         error: /Insufficient permissions/,

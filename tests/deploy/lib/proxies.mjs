@@ -17,7 +17,7 @@ export function startExample(name, ports, { outer = '', before = '', after = '',
     return startOwnNginx((address) => outer + shipped('queen-http.conf') + shipped(`examples/${name}.conf`)
         .replace(/(?: +server 10\S+( .*\n))+/g, (_, options) => hosts.map((host) => `server ${host}${options}`).join(''))
         .replace(/"10\..*"/g, `"${hosts.join(' ')}"`)
-        .replace('listen 127.0.0.1:6632', `listen ${address}`)
+        .replace(/listen (127\.0\.0\.1:)?6632/, `listen ${address}`)
         .replace(/include \S+;/, () => `${before}\n${shipped('queen-balancer.conf')}\n${after}`));
 }
 
