@@ -27,6 +27,32 @@ describe('a bad argument', () => {
         assert.deepEqual(requests, []);
     });
 
+    it('that JSON would lose is refused by every call with a payload', async (t) => {
+        const { jobs, requests } = scriptedClient(t);
+        const payload = { to: new Set(['ada']), total: NaN };
+        const tx = { query: () => assert.fail('no statement is sent') };
+        const hourly = { cron: '0 * * * *' };
+        const mail = jobs.define('mail');
+        for (const call of [
+            () => jobs.add('mail', payload),
+            () => jobs.addMany('mail', [{ payload }]),
+            () => jobs.addInTransaction(tx, 'mail', payload),
+            () => jobs.debounce('mail', 'key', payload, { delaySeconds: 1 }),
+            () => jobs.schedule('mail', 'key', payload, hourly),
+            () => jobs.define('report', { schedules: { key: { ...hourly, payload } } }),
+            () => mail.add(payload),
+            () => mail.add(payload, { tx }),
+            () => mail.addMany([{ payload }]),
+            () => mail.debounce('key', payload, { delaySeconds: 1 }),
+            () => mail.schedule('key', payload, hourly),
+            () => new FakeJobs().add('mail', payload),
+        ]) {
+            const refusal = { name: 'TypeError', message: /"to" of a job is a Set/ };
+            await assert.rejects(async () => call(), refusal, String(call));
+        }
+        assert.deepEqual(requests, []);
+    });
+
     it('of another call is refused before any request', async (t) => {
         const { jobs, requests } = scriptedClient(t);
         const mail = jobs.define('mail');

@@ -239,18 +239,45 @@ it("a token function that hangs meets the request's time limit", async (t) => {
     await assert.rejects(request, { name: 'TimeoutError' });
 });
 
-it('JSON reports the first value that it changes', () => {
-    const lossesOf = (convert, value) => {
+it('JSON refuses a value that it would lose, and names its field', () => {
+    const lost = {
+        'a Set': new Set(['ada']),
+        'a Map': new Map([['a', 1]]),
+        'a Promise': Promise.resolve(1),
+        'a RegExp': /a/,
+        'an Error': new RangeError('too far'),
+        'an ArrayBuffer': new ArrayBuffer(1),
+        'a Generator': (function* () {})(),
+        'an invalid Date': new Date('never'),
+        NaN: NaN,
+        '-Infinity': -Infinity,
+    };
+    for (const [kind, value] of Object.entries(lost)) {
+        const message = `the field "to" of a job is ${kind}, which JSON cannot hold`;
+        assert.throws(() => toJson({ mail: { to: value } }), { name: 'TypeError', message });
+        assert.throws(() => toJson([value]), TypeError);
+    }
+});
+
+it('JSON takes plain data, instances, and what has a toJSON', () => {
+    class Order {
+        id = 7;
+        send = () => {};
+        [Symbol.toStringTag] = 'Order';
+    }
+    const tags = Object.assign(new Set(['a']), { toJSON: () => ['a'] });
+    assert.equal(
+        toJson([new Order(), tags, new Date(0), { none: undefined }, Object.create(null), 1e21]),
+        '[{"id":7},["a"],"1970-01-01T00:00:00.000Z",{},{},1e+21]',
+    );
+});
+
+it('JSON reports a number that JavaScript rounds', () => {
+    const lossesOf = (text) => {
         const losses = [];
-        convert(value, (loss) => losses.push(loss));
+        fromJson(text, (loss) => losses.push(loss));
         return losses;
     };
-    assert.deepEqual(lossesOf(toJson, { a: new Set(), b: NaN }), [
-        'the field "a" of a job is a Set, which JSON turns into {}',
-    ]);
-    assert.deepEqual(lossesOf(toJson, NaN), [
-        'a value of a job is NaN, which JSON turns into null',
-    ]);
-    assert.deepEqual(lossesOf(fromJson, '[9007199254740991]'), []);
-    assert.match(lossesOf(fromJson, '[-9007199254740993]')[0], /beyond 2\^53/);
+    assert.deepEqual(lossesOf('[9007199254740991]'), []);
+    assert.match(lossesOf('[-9007199254740993]')[0], /beyond 2\^53/);
 });

@@ -1,6 +1,7 @@
 // The options of a task, and the part of them that the broker stores.
 import { headersOf } from '../client/headers.mjs';
 import { checkNames, checkOptions, checkRange, isRecord } from '../client/input.mjs';
+import { toJson } from '../http/json.mjs';
 import { checkPayload } from './schema.mjs';
 
 /** @import { Schema } from './schema.mjs' */
@@ -156,6 +157,7 @@ function schedulesOf(name, { schema, schedules = {} }) {
     checkNames(...Object.keys(schedules));
 
     const entries = Object.entries(schedules).map(([key, { payload = null, ...recurrence }]) => {
+        toJson(payload); // Refuses it now, and not when a worker sends the definition.
         const checked = checkPayload(name, schema, payload);
         // An async schema answers too late for define(), so its error shows when the job runs.
         Promise.resolve(checked).catch(() => {});
