@@ -104,7 +104,7 @@ static void tail_add_line(struct tail *tail, const char *partition, struct json_
     tail->lines[tail->line_count++] = line;
 }
 
-/* NULL if that message was not read. */
+/* NULL if that message's time is unknown. */
 static const char *tail_mark(const struct tail *tail, const struct partition *partition)
 {
     return json_object_get_string(json_object_object_get(tail->marks, partition->name));
@@ -114,6 +114,15 @@ static void tail_jump(struct tail *tail, struct partition *partition, long long 
 {
     partition->next = offset;
     json_object_object_del(tail->marks, partition->name);
+}
+
+/* Notes that the partition has been shown or passed over up to its end. */
+static void tail_finish(struct tail *tail, const struct partition *partition)
+{
+    json_tree_add_int(tail->positions, partition->name, partition->end);
+    json_tree_add_text(tail->ids, partition->name, partition->id);
+    if (partition->end > 0 && *partition->written_at != '\0')
+        json_tree_add_text(tail->marks, partition->name, partition->written_at);
 }
 
 static void partition_warn_of_loss(const struct partition *partition)
@@ -201,17 +210,18 @@ static bool tail_show_last(struct tail *tail, size_t wanted)
               partition_newest_first);
     for (size_t i = 0; i < tail->partition_count; i++) {
         struct partition *partition = &tail->partitions[i];
-        json_tree_add_int(tail->positions, partition->name, partition->end);
-        json_tree_add_text(tail->ids, partition->name, partition->id);
         if (wanted == 0 || (tail->line_count == wanted &&
                             strcmp(partition->written_at, tail->lines[wanted - 1].time) <= 0))
-            continue;
-        if (partition->end - partition->next > (long long)wanted)
+            partition->next = partition->end;
+        else if (partition->end - partition->next > (long long)wanted)
             partition->next = partition->end - (long long)wanted;
+        bool is_read = partition->next < partition->end;
         while (partition->next < partition->end)
             if (!tail_fetch(tail, partition))
                 return false;
-        tail_keep(tail, wanted);
+        if (is_read)
+            tail_keep(tail, wanted);
+        tail_finish(tail, partition);
     }
     return tail_print(tail);
 }
@@ -260,6 +270,7 @@ static bool tail_show_new(struct tail *tail)
                 return false;
             json_tree_add_int(tail->positions, partition->name, partition->next);
         } while (partition->next < partition->end);
+        tail_finish(tail, partition);
     }
     return true;
 }
