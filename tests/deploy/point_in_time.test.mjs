@@ -9,7 +9,7 @@ import { Queen, until } from '../lib/queen.mjs';
 import { isRoot } from './lib/setup.mjs';
 
 const wal = serverDirectory();
-const [STOP, RECOVER, START] = ['/var/lib/queen/spool', 'recovery_target_time', 'kv_version_seq']
+const [STOP, RECOVER, START] = ['/var/lib/queen/spool', 'recovery_target_time', '/^recovery_target/d']
     .map((words) => blocksOf('docs/operations.md').find(({ text }) => text.includes(words)).text);
 let server, instance, queen, base, time;
 

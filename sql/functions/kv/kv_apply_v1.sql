@@ -42,6 +42,7 @@ begin
     end if;
     if jsonb_array_length(p_ops) > 1
        and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect) || exists(@.ifMatch) || exists(@.ifNoneMatch))' then
+        perform queen.kv_versions_keep_up_v1();
         begin
             return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
         exception when sqlstate 'QK001' then

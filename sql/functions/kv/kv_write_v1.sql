@@ -38,6 +38,7 @@ declare
     v_version bigint;
     v_last bigint;
 begin
+    perform queen.kv_versions_keep_up_v1();
     loop
         select k.ctid as place, k.* into v_row from queen.kv k
         where k.namespace = v_ns and k.key = v_key

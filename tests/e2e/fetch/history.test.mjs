@@ -110,9 +110,12 @@ describe('the mark of a reader', () => {
         await push({ shorter: 'bc', same: 'bc', longer: 'bc' });
         const tail = start(c, ['tail', queue, '--follow', '--json']);
         t.after(() => tail.child.kill('SIGKILL'));
-        const shown = () => ['shorter', 'same', 'longer'].map(
-            (name) => jsonLines(tail.out).filter(({ partition }) => partition === name).map((line) => line.transactionId).join(''));
-        await until(() => shown().every((ids) => ids === 'abc'), 'tail shows the first messages');
+        await c.queen.push(queue, ['n'], 'newest');
+        const brief = start(c, ['tail', queue, '--follow', '--json', '-n', '1']);
+        t.after(() => brief.child.kill('SIGKILL'));
+        const shown = ({ out } = tail) => ['shorter', 'same', 'longer'].map(
+            (name) => jsonLines(out).filter(({ partition }) => partition === name).map((line) => line.transactionId).join(''));
+        await until(() => shown().every((ids) => ids === 'abc') && brief.out, 'tail shows the first messages');
         await c.instance.down();
         runScript(c.instance, 0, ['restore', archive]);
         await c.instance.up();
@@ -120,5 +123,25 @@ describe('the mark of a reader', () => {
         await until(() => shown().every((ids) => ids.endsWith('z')), () => `tail shows the last messages: ${shown()}`);
         assert.deepEqual(shown(), ['abcaz', 'abcayz', 'abcaxyz']);
         await until(() => tail.err.match(/has lost messages/g)?.length === 3, () => `three warnings: ${tail.err}`);
+        await until(() => shown(brief).every((ids) => ids.endsWith('z')), () => `also of partitions that it has not shown: ${shown(brief)}`);
+        assert.deepEqual(shown(brief), ['az', 'ayz', 'axyz']);
+        await until(() => brief.err.match(/has lost messages/g)?.length === 3, () => `three warnings: ${brief.err}`);
+    });
+
+    it('is like a lock token or a version, which a restore does not issue again', async () => {
+        const archive = `${c.instance.runDir}/tokens.dump`, ns = unique();
+        const acquire = async () => (await c.queen.post('/api/v1/locks', { operations: [{ op: 'acquire', name: ns, owner: unique(), ttlSeconds: 600 }] })).json.results[0].token;
+        const put = async (...keys) => (await c.queen.post('/api/v1/kv', { operations: keys.map((key) => ({ op: 'put', ns, key, value: 1, forever: true })) })).json.results[0].version;
+        await put('before');
+        runScript(c.instance, 0, ['backup', archive]);
+        let last = Math.max(await acquire(), await put('a'));
+        for (const write of [acquire, () => put('a', 'b')]) {
+            await c.instance.down();
+            runScript(c.instance, 0, ['restore', archive]);
+            await c.instance.up();
+            const next = await write();
+            assert.ok(Number.isSafeInteger(next) && next > last, `${next} after ${last}`);
+            last = next;
+        }
     });
 });
