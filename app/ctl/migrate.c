@@ -243,7 +243,7 @@ static void warning_keep(void *progress, const PGresult *r)
 static void warnings_log(const struct buf *warnings)
 {
     for (size_t at = 0; at < warnings->n; at += strlen(warnings->p + at) + 1)
-        logger_warn("migrate", "%s", warnings->p + at);
+        logger_event(LOGGER_WARN, "migrate", warnings->p + at, NULL, 0); /* each is its own kind */
 }
 
 /* The first missing migration before or after the functions, or NULL. */

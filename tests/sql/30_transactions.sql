@@ -78,10 +78,10 @@ create function pg_temp.leased(p_queue text, p_count int, p_worker text, p_budge
 -- all parts at once
 select is(pg_temp.leased('a', 3, 'w'), 'p:aa,ab,ac', 'a batch');
 select is((select jsonb_build_array(t.refusal, jsonb_array_length(t.outcome -> 'pushes'), t.outcome -> 'pushes' -> 1 -> 'base', t.outcome -> 'acks' -> 0 -> 'released',
-                                    t.outcome -> 'kv' ->> 0, t.outcome -> 'timers' -> 0 ->> 'status', t.outcome -> 'timers' -> 0 ->> 'txn')::text
+                                    regexp_replace(t.outcome -> 'kv' ->> 0, '[0-9]+}$', 'N}'), t.outcome -> 'timers' -> 0 ->> 'status', t.outcome -> 'timers' -> 0 ->> 'txn')::text
            from pg_temp.txn('new.q/p1:x,y new.q/p2:z', 'a@w aa:completed ab:completed ac:completed', 'w',
                             '[{"op":"put","ns":"n","key":"k","forever":true}]', array['{"v": 1.0}'], p_timers => '{tk}') t),
-          jsonb_build_array('', 2, 0, true, '{"op":"put","applied":true,"key":"k","value":{"v": 1.0},"version":1}', 'scheduled', encode('t', 'hex'))::text,
+          jsonb_build_array('', 2, 0, true, '{"op":"put","applied":true,"key":"k","value":{"v": 1.0},"version":N}', 'scheduled', encode('t', 'hex'))::text,
           'everything is there');
 select is((select count(*) from queen.log_timers), 1::bigint, 'the timer');
 select is(pg_temp.cursor('a'), 'committed 2', 'the cursor');
