@@ -3817,7 +3817,7 @@ paths:
       summary: Run a scheduled, held, retrying or dead job now
       description: >-
         A dead job is replayed only to its group. It keeps its transactionId, and gets a replayOf and a fresh budget of retries.
-        A scheduled or held job of a flow is released, even above its concurrency. A dead one with flow.strict becomes held.
+        A scheduled or held job of a flow is released, even above its concurrency. A dead one becomes held.
         A ready job stays as it is. So does one that delayedProcessing holds, with a warning. A running, completed or cancelled job gets 409 with its state.
       tags: [Jobs]
       x-access: read-write
@@ -6917,7 +6917,7 @@ components:
         concurrency: {type: integer, minimum: 1, maximum: 10000, description: The job is released when fewer jobs of its key are open.}
         cooldownSeconds: {type: number, minimum: 0, maximum: 86400, description: How long its place stays taken after its end. It needs concurrency.}
         after: {type: string, enum: [completed, ended], description: 'The job is released when the other jobs of its key have completed, or ended in any way. It does not wait for later jobs with after. Not with concurrency.'}
-        strict: {type: boolean, description: 'A replay of the job is held for its key again. With after, its turn is fixed at its push, whatever its delay.'}
+        strict: {type: boolean, deprecated: true, description: Has no effect.}
     JobFlow:
       type: object
       description: The flow of an unfinished or failed job.
@@ -6927,7 +6927,6 @@ components:
         concurrency: {type: integer}
         cooldownSeconds: {type: number}
         after: {type: string, enum: [completed, ended]}
-        strict: {type: boolean}
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
     FlowState: {type: string, enum: [scheduled, held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}

@@ -509,7 +509,7 @@ create table queen.flow_jobs (
     key text collate "C" not null,                       -- stored name
     state text collate "C" not null,                     -- held, open, failed, replaced or cooling
     kind smallint not null,                              -- 0 = only a key, 1 = with concurrency, 2 = with after
-    due_at timestamptz not null,                         -- its turn: deliver_at of its timer, or the push of a strict job with after
+    due_at timestamptz not null,                         -- its turn: deliver_at of its timer, or the push of a job with after
     concurrency int,                                     -- this and the next two are as pushed
     cooldown_seconds double precision,
     after text,
@@ -521,17 +521,16 @@ create table queen.flow_jobs (
     ended_at timestamptz,                                -- of a failed or cooling job
     cools_until timestamptz,                             -- it has ended, but takes a place until the step clears this
     redriven boolean,                                    -- true = SQS has moved it to a dead-letter queue, so its ack counts as a failure
-    replayed_for bigint,                                 -- of a strict replay for one group: its log_groups.id
+    replayed_for bigint,                                 -- of a replay for one group: its log_groups.id
     check_at timestamptz,                                -- when its retry is due
     unfinished_in bigint[],                              -- once it has failed in a group: the groups that have not completed it
-    is_strict boolean,                                   -- flow.strict
     deliver_at timestamptz,                              -- its own time, if due_at is a fixed turn
     turn_id uuid,                                        -- orders it instead of message_id, if it has kept the turn of another message
     job_id text collate "C",                             -- its transaction id, if timer_key is not that; a replay has that of its original
     undelayed boolean,                                   -- true = it was pushed without a time, and has not been moved
     replaced boolean,                                    -- true = a later job stands for it, so its failure does not count
     replaces uuid[],                                     -- the rows that its push has marked as replaced
-    replay_partition_id uuid,                            -- this and the next two are of the dead letter that a strict replay repeats
+    replay_partition_id uuid,                            -- this and the next two are of the dead letter that a replay repeats
     replay_offset bigint,
     replay_created_at timestamptz,
     listed_at timestamptz not null default '-infinity',  -- when it was fired or last settled, which orders a key's resting rows

@@ -142,7 +142,6 @@ static const struct command commands[] = {
      "--flow KEY adds each job to a flow. With --concurrency N, only N jobs of the key are open\n"
      "at once, and --cooldown SECONDS keeps a place taken after a job's end.\n"
      "With --after completed|ended, a job waits for the key's other jobs.\n"
-     "--strict fixes such a job's turn at its push, and makes a replay wait for its key again.\n"
      "--delay 10m or --at TIME makes each message wait as a timer.\n"
      "--wait prints each job's result as JSON, and fails if a job dies or is cancelled.\n"
      "It waits for --timeout SECONDS (1h), and needs --group if the queue has several.\n"

@@ -86,7 +86,7 @@ declare namespace Api {
         runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
         endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; flow?: JobFlow; worker?: WorkerName;
     }
-    interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; strict?: boolean; waitsFor?: string }
+    interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; waitsFor?: string }
     interface FlowJob extends Job { queue: string }
     interface Flow { scheduled?: number; held: number; open: number; failed: number; atLeast: string[]; jobs: FlowJob[]; nextAfter: string | null }
     interface WorkerName { id: string; host: string; pid: number }

@@ -42,14 +42,13 @@ describe('the flows of the library', { timeout: 900000 }, () => {
             assert.deepEqual(await shown(), ['scheduled', 1, 0]);
         });
 
-        it('hold the replay of a strict final job in the fake', async (t) => {
+        it('hold the replay of a final job in the fake', async (t) => {
             const { call } = form.client(t, { FAKE: '1' });
-            await call('add', ['albums', 'permanent'], { id: 'last', flow: { key: 'k', after: 'ended', strict: true } });
+            await call('add', ['albums', 'permanent'], { id: 'last', flow: { key: 'k', after: 'ended' } });
             await assert.rejects(call('run', ['albums']), /no user/);
             await call('add', ['photos', 1], { flow: { key: 'k' } });
             await call('retry', ['albums', 'last']);
             assert.equal((await call('get', ['albums', 'last'])).state, 'held');
-            await assert.rejects(call('add', ['q', 1], { flow: { key: 'k', strict: 1 } }), /strict must be/);
         });
 
         it('refuse a bad flow', async (t) => {

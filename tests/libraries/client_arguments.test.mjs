@@ -13,7 +13,6 @@ const BAD_ADD_OPTIONS = [
     [{ flow: { key: 7 } }, /flow.key must be a string/],
     [{ flow: { key: 'a', cooldownSeconds: NaN } }, /must be finite numbers/],
     [{ flow: { key: 'a', after: 'done' } }, /flow.after must be/],
-    [{ flow: { key: 'a', strict: 'yes' } }, /flow.strict must be/],
     [{ flow: { key: 'a' }, uniqueKey: 'b' }, /flow or uniqueKey, not both/],
 ];
 

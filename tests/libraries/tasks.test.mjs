@@ -61,7 +61,7 @@ describe('a task', () => {
             const debounced = await task.get(await task.debounce('d', 5, { ...HOUR, headers }));
             assert.deepEqual([debounced.id, debounced.payload, debounced.headers, 'data' in debounced], ['d', 5, headers, false]);
             assert.deepEqual([await task.move('d', HOUR), await task.retry('d'), await task.cancel('a')], [true, true, true]);
-            assert.equal((await task.get(await task.add(6, { flow: { key: task.name, concurrency: 1 } }))).flow.strict, true);
+            assert.equal((await task.get(await task.add(6, { flow: { key: task.name, concurrency: 1 } }))).flow.concurrency, 1);
             await task.schedule('yearly', 7, { ...YEARLY, headers });
             assert.deepEqual([await task.unschedule('yearly'), await task.unschedule('yearly')], [true, false]);
         });

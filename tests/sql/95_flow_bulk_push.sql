@@ -37,7 +37,7 @@ select pg_temp.job_queue('q'), pg_temp.job_queue('zero', '{"dedupWindowSeconds":
 insert into items (n, queue, id, delay_us, flow)
 select n, pg_temp.one_of('q', 'zero'), floor(random() * 60), pg_temp.one_of('0', '0', '-1', '3600000000')::bigint,
        pg_temp.one_of(null, '{"key": "a"}', '{"key": "a", "concurrency": 2, "cooldownSeconds": 1.5}',
-                      '{"key": "b", "after": "completed"}', '{"key": "b", "after": "ended", "strict": true}')::jsonb
+                      '{"key": "b", "after": "completed"}', '{"key": "b", "after": "ended"}')::jsonb
 from generate_series(1, 300) as n;
 update items set partition = pg_temp.one_of('Default', 'p') where flow is null;
 insert into items (n, queue, id, op) select 300 + n, 'zero', n, 'cancel' from generate_series(1, 40) as n;

@@ -22,8 +22,7 @@
  * @property {number} [cooldownSeconds] The job keeps its place for this long after it has ended.
  * @property {'completed' | 'ended'} [after] The job waits for the other jobs of its key.
  *     Dead and cancelled jobs count as ended.
- * @property {boolean} [strict] A replayed job waits for its key again, and a delay does not change
- *     the turn of an `after` job.
+ * @property {boolean} [strict] Has no effect.
  */
 
 /** @typedef {When & Identity & { flow?: Flow }} AddOptions */

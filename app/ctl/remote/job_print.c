@@ -216,8 +216,6 @@ static void job_print_flow(struct arena *arena, struct json_value flow)
         buf_printf(&line, ", cooldown %ss", answer_text(arena, flow, "cooldownSeconds"));
     if (answer_has(flow, "after"))
         buf_printf(&line, ", after %s", answer_text(arena, flow, "after"));
-    if (answer_is_true(flow, "strict"))
-        BUF_PUT_LITERAL(&line, ", strict");
     terminal_print("  flow:     %.*s", (int)line.n, line.p);
     buf_free(&line);
 }

@@ -31,7 +31,7 @@
     (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) |        \
      OPT(FLOW))
 
-#define FLOW_RULES (OPT(FLOW_CONCURRENCY) | OPT(FLOW_COOLDOWN) | OPT(FLOW_AFTER) | OPT(FLOW_STRICT))
+#define FLOW_RULES (OPT(FLOW_CONCURRENCY) | OPT(FLOW_COOLDOWN) | OPT(FLOW_AFTER))
 
 enum { LONG_ONLY = 256 }; /* getopt's code for an option without a letter is this plus its id */
 
@@ -102,7 +102,7 @@ static const struct {
     [OPT_FLOW_CONCURRENCY] = {"concurrency", .min = 1, .max = 10000},
     [OPT_FLOW_COOLDOWN] = {.name = "cooldown"},
     [OPT_FLOW_AFTER] = {.name = "after"},
-    [OPT_FLOW_STRICT] = {"strict", .flag = true},
+    [OPT_FLOW_STRICT] = {"strict", .flag = true}, /* has no effect */
     [OPT_FORCE] = {"force", .flag = true},
     [OPT_BEFORE_OFFSET] = {"before-offset", .max = (INT64_C(1) << 53) - 1},
 };

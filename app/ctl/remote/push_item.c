@@ -183,8 +183,6 @@ static void item_write_flow(const struct options *options, const struct shape *s
         buf_printf(out, ",\"cooldownSeconds\":%.8g", (double)ms / DURATION_SECOND_MS);
     if (options->value[OPT_FLOW_AFTER] != NULL)
         buf_printf(out, ",\"after\":\"%s\"", options->value[OPT_FLOW_AFTER]);
-    if (options->value[OPT_FLOW_STRICT] != NULL)
-        BUF_PUT_LITERAL(out, ",\"strict\":true");
     buf_putc(out, '}');
 }
 

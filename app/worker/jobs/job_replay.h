@@ -9,7 +9,7 @@
  * and returns what render() does. The call must have passed key_guard_await(). */
 void job_replay_start(struct job_call *call, const struct uuid *partition_id, int64_t offset,
                       int (*done)(struct job_call *call, int64_t replayed, struct buf *body));
-/* For done(): whether a job waits for its strict flow, instead of being ready. */
+/* For done(): whether a job waits for its flow, instead of being ready. */
 bool job_replay_is_held(const struct job_call *call);
 
 #endif

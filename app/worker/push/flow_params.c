@@ -15,7 +15,7 @@ struct flow {
     struct slice key, after; /* after is empty if it was not given */
     int64_t concurrency;     /* 0 = not given */
     double cooldown_s;       /* negative = not given */
-    bool has_strict, strict;
+    bool strict;             /* has no effect, and is only echoed */
 };
 
 /* A misspelt limit must not let the job run at once, so an unknown member is an error. */
@@ -30,8 +30,8 @@ static bool flow_members_are_known(struct arena *arena, struct json_value object
             known |= slice_is_any_case(text, fields[i].name);
         if (!known)
             return err_set(err,
-                           "flow.%.*s is unknown; a flow has key, concurrency, cooldownSeconds, "
-                           "after and strict",
+                           "flow.%.*s is unknown; a flow has key, concurrency, cooldownSeconds "
+                           "and after",
                            INPUT_QUOTE(text));
     }
     return true;
@@ -67,8 +67,10 @@ static bool flow_read(struct arena *arena, struct json_value object, struct flow
           (slice_is(flow->after, "completed") || slice_is(flow->after, "ended"))))
         return err_set(err, "flow.after must be \"completed\" or \"ended\", found %.*s",
                        INPUT_QUOTE(after.raw));
-    flow->has_strict = json_present(strict);
-    return json_field_bool(strict, "flow.strict", &flow->strict, err);
+    flow->strict = slice_is(strict.raw, "true");
+    if (json_present(strict) && !flow->strict)
+        input_ignore("flow.strict was ignored: every flow is strict, so remove it");
+    return true;
 }
 
 static bool flow_fits_item(const struct flow *flow, const struct push_item *item, struct err *err)
@@ -95,8 +97,8 @@ static struct slice flow_json(struct arena *arena, const struct flow *flow)
         buf_printf(&out, ",\"cooldownSeconds\":%.15g", flow->cooldown_s);
     if (flow->after.n > 0)
         buf_printf(&out, ",\"after\":\"%.*s\"", SLICE_ARGS(flow->after));
-    if (flow->has_strict)
-        buf_printf(&out, ",\"strict\":%s", flow->strict ? "true" : "false");
+    if (flow->strict)
+        BUF_PUT_LITERAL(&out, ",\"strict\":true");
     buf_putc(&out, '}');
     struct slice json = arena_copy(arena, buf_slice(&out));
     buf_free(&out);

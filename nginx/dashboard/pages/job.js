@@ -28,13 +28,12 @@ function payloadCard(job) {
 
 /** @param {Api.JobFlow} flow */
 function flowCard(flow) {
-    const { concurrency, cooldownSeconds, after, strict } = flow;
+    const { concurrency, cooldownSeconds, after } = flow;
     return card('Flow', facts({
         'Key': flowLink(flow),
         'Jobs at once': concurrency != null && number(concurrency),
         'Cooldown': cooldownSeconds != null && `${cooldownSeconds} s`,
         'Runs after': after && `the key's other jobs have ${after}`,
-        'Strict': strict && 'yes',
     }, 'inline'));
 }
 

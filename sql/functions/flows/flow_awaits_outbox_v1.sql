@@ -16,11 +16,7 @@ begin
             where b.flow is not null
               and b.id >= c_first
               and (b.flow ->> 'key') collate "C" = any (array[queen.name_plain_v1(p_job.key)])
-              and (not b.flow ? 'after'
-                   or p_job.due_at >= case
-                       when queen.flow_has_fixed_turn_v1(b.flow) then b.pushed_at
-                       else b.deliver_at
-                   end)
+              and (not b.flow ? 'after' or p_job.due_at >= b.pushed_at)
               and queen.name_tenant_v1(b.queue) = queen.name_tenant_v1(p_job.key)
             order by (b.flow ->> 'key') collate "C", b.id
             limit 1

@@ -25,26 +25,23 @@ begin
     end if;
     insert into queen.flow_jobs (
         message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
-        is_strict, queue, timer_key, job_id, undelayed, replaces, turn_id)
+        queue, timer_key, job_id, undelayed, replaces, turn_id)
     select p.message_id, p.key,
            case when job.is_released then 'open' else 'held' end,
-           queen.flow_kind_v1(p.flow), coalesce(step.due_at, own.due_at),
-           case when job.has_fixed_turn or step.due_at is not null then p.deliver_at end,
+           queen.flow_kind_v1(p.flow),
+           case when job.is_step then coalesce(step.due_at, p.pushed_at) else p.deliver_at end,
+           case when job.is_step then p.deliver_at end,
            (p.flow -> 'concurrency')::int,
            round((p.flow -> 'cooldownSeconds')::numeric, 6),
-           p.flow ->> 'after', (p.flow ->> 'strict')::boolean, p.queue, p.timer_key,
+           p.flow ->> 'after', p.queue, p.timer_key,
            nullif(p.id, p.timer_key), p.undelayed, job.failures, step.turn_id
     from queen.flow_pushes_v1(p_pushes, p_stored, p_pushed_at) as p
     cross join lateral (
-        select queen.flow_has_fixed_turn_v1(p.flow) as has_fixed_turn,
+        select p.flow ? 'after' as is_step,
                not p.flow ?| '{concurrency,after}' and p.deliver_at <= now() as is_released,
                (c_failures ->> p.message_id::text)::uuid[] as failures
     ) as job
-    cross join lateral (
-        select case when job.has_fixed_turn then p.pushed_at else p.deliver_at end as due_at
-    ) as own
     left join lateral queen.flow_failed_turn_v1(
-        case when job.has_fixed_turn or p.flow ->> 'after' = 'completed' then job.failures end,
-        p_upto => own.due_at) as step on true;
+        case when job.is_step then job.failures end, p_upto => p.pushed_at) as step on true;
 end
 $$;

@@ -34,7 +34,6 @@ begin
                 'concurrency', v_job.concurrency,
                 'cooldownSeconds', v_job.cooldown_seconds,
                 'after', v_job.after,
-                'strict', nullif(v_job.is_strict, false),
                 'waitsFor', case
                     when p_state <> 'held' then null
                     when v_job.after is null then 'place'

@@ -2,7 +2,7 @@
 -- because a fire may hold such a row while it waits for a partition or a cursor. Without the lock,
 -- the replay could skip its row and complete unnoticed.
 --
--- Returns:    whether any of them is strict
+-- Returns:    whether any of them is in a flow
 -- Tables:     log_dlq, flow_jobs (read)
 -- Locks:      those of flow_jobs_lock_v1
 create or replace function queen.dlq_flows_lock_v1(p_ids uuid[])
@@ -11,12 +11,11 @@ language plpgsql
 as $$
 declare
     v_jobs uuid[];
-    v_has_strict boolean;
 begin
-    select array_agg(f.message_id), bool_or(f.is_strict) is true
-    into v_jobs, v_has_strict
+    select array_agg(f.message_id)
+    into v_jobs
     from unnest(p_ids) as u (id), queen.flow_job_of_letter_v1(u.id) as f;
     perform queen.flow_jobs_lock_v1(v_jobs);
-    return v_has_strict;
+    return v_jobs is not null;
 end
 $$;

@@ -1,4 +1,4 @@
--- dlq_hold_v1: replays the dead letter of a strict job as a held job of its flow (flows/README.md).
+-- dlq_hold_v1: replays the dead letter of a job in a flow as a held job (flows/README.md).
 --
 -- Parameters: p_hash, p_blob  of the copy
 --             p_for_group  with onlyFailedGroup
@@ -44,14 +44,14 @@ begin
             true, p_for_group, true);
     insert into queen.flow_jobs (
         message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
-        is_strict, queue, timer_key, job_id, replayed_for, unfinished_in, replay_partition_id,
+        queue, timer_key, job_id, replayed_for, unfinished_in, replay_partition_id,
         replay_offset, replay_created_at, turn_id)
     values (c_id, v_dead.key,
             case when v_waits then 'held' else 'open' end,
             v_dead.kind,
             case when v_dead.after is null then c_now else v_dead.due_at end,
             case when v_dead.after is not null then c_now end,
-            v_dead.concurrency, v_dead.cooldown_seconds, v_dead.after, true, p_queue, c_id,
+            v_dead.concurrency, v_dead.cooldown_seconds, v_dead.after, p_queue, c_id,
             coalesce(v_dead.job_id, v_dead.timer_key),
             (
                 select t.group_id

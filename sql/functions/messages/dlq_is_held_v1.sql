@@ -13,10 +13,7 @@ as $$
 declare
     v_job queen.flow_jobs;
 begin
-    select *
-    into v_job
-    from queen.flow_job_of_letter_v1(p_id) as f
-    where f.is_strict;
+    select * into v_job from queen.flow_job_of_letter_v1(p_id);
     if not found or not p_for_group then
         return found;
     end if;

@@ -9,7 +9,7 @@
 --                 (no such letter)
 --             off     of the message, or of the one that is there
 --             letter_id, message_id  identify an earlier copy
---             The copy of a strict job waits for its flow (dlq_hold_v1), so off is that of the
+--             The copy of a job in a flow is held (dlq_hold_v1), so off is that of the
 --             original.
 -- Raises:     as dlq_new_ids_check_v1, unless p_queue is another queue
 -- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone,

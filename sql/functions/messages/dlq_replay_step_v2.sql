@@ -5,13 +5,12 @@
 --                 their copies
 --             p_message_ids  of the copies
 --             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
--- Returns:    false if one of the dead letters or partitions is gone, or if the copies of strict
---             jobs do not come last; the caller then plans again
+-- Returns:    false if one of the dead letters or partitions is gone, or if the copies of jobs
+--             in flows do not come last; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1
 -- Algorithm:  deleting the rows in the same transaction stores each message once, so deduplication
 --             is skipped.
---             The copies of strict jobs come last, each as a segment of its own, and wait for their
---             flows.
+--             The copies of jobs in flows come last, each as a segment of its own, and are held.
 -- Tables:     log_dlq (delete); those of log_allocate_v1 and dlq_copies_add_v1
 -- Locks, in order: those of dlq_flows_lock_v1, log_partitions FOR NO KEY UPDATE ascending by id,
 --             the log_dlq rows, those of dlq_copies_add_v1
@@ -27,7 +26,7 @@ returns boolean
 language plpgsql
 as $$
 declare
-    c_has_strict constant boolean := queen.dlq_flows_lock_v1(p_ids);
+    c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
     c_partition_ids constant uuid[] := array(select distinct unnest(p_partition_ids));
     v_held uuid[];
     v_segments int := cardinality(p_counts);
@@ -46,7 +45,7 @@ begin
         return false;
     end if;
     perform queen.dlq_new_ids_check_v1(p_ids);
-    if c_has_strict then
+    if c_has_flow then
         v_held := array(
             select u.id
             from unnest(p_ids[:cardinality(p_message_ids)]) as u (id)

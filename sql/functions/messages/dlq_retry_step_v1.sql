@@ -5,7 +5,7 @@
 --             p_txns  the transaction ids of the copies; NULL = the caller has checked them
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1 and dlq_retry_target_v1
--- Algorithm:  the replay of a strict job waits for its flow first.
+-- Algorithm:  the replay of a job in a flow waits for its key first.
 -- Tables:     log_dlq (delete), those of dlq_retry_target_v1, dlq_hold_v1 and job_replays_open_v1
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE
 --             ascending, the log_dlq rows ascending by id, log_jobs
@@ -22,7 +22,7 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
-    c_has_strict constant boolean := queen.dlq_flows_lock_v1(p_ids);
+    c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
     v_ids uuid[];
     v_groups text[];
     v_letters bigint;
@@ -52,7 +52,7 @@ begin
             from unnest(p_ids, p_txns) as u (id, txn)
             where u.txn = convert_to('dlq:' || u.id, 'UTF8')
         ));
-    if c_has_strict then
+    if c_has_flow then
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => true)
         from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
         where u.blob is not null and queen.dlq_is_held_v1(u.id, p_for_group => true);

@@ -1,7 +1,7 @@
 -- outbox_flow_v1: checks the flow of a push from SQL. app/worker/push/flow_params.c has the same
 -- rules.
 --
--- Returns:    the flow without its null fields
+-- Returns:    the flow without its null fields, and without `strict`, which has no effect
 -- Raises:     SQLSTATE 22023, with the field and its limit
 create or replace function queen.outbox_flow_v1(p_flow jsonb)
 returns jsonb
@@ -9,19 +9,17 @@ language plpgsql stable
 as $$
 declare
     c_flow constant jsonb := case
-        when jsonb_typeof(p_flow) = 'object' then jsonb_strip_nulls(p_flow)
+        when jsonb_typeof(p_flow) = 'object' then jsonb_strip_nulls(p_flow) - 'strict'
     end;
     c_unknown constant text := (
         select min(k)
-        from jsonb_object_keys(
-            c_flow - '{key,concurrency,cooldownSeconds,after,strict}'::text[]) as k
+        from jsonb_object_keys(c_flow - '{key,concurrency,cooldownSeconds,after}'::text[]) as k
     );
     c_fault constant text := case
         when c_flow is null then 'flow must be an object with a key'
         when c_unknown is not null
             then format(
-                'flow.%s is unknown; a flow has key, concurrency, cooldownSeconds, '
-                'after and strict',
+                'flow.%s is unknown; a flow has key, concurrency, cooldownSeconds and after',
                 left(c_unknown, 64))
         when jsonb_typeof(c_flow -> 'key') is distinct from 'string'
             then 'flow.key must be a string of 1 to 512 bytes'
@@ -33,7 +31,6 @@ declare
             then 'flow.cooldownSeconds must be a number from 0 to 86400'
         when c_flow ->> 'after' not in ('completed', 'ended')
             then 'flow.after must be "completed" or "ended"'
-        when jsonb_typeof(c_flow -> 'strict') <> 'boolean' then 'flow.strict must be true or false'
         when c_flow ? 'cooldownSeconds' and not c_flow ? 'concurrency'
             then 'flow.cooldownSeconds needs flow.concurrency'
         when c_flow ?& '{concurrency,after}' then 'give flow.concurrency or flow.after, not both'

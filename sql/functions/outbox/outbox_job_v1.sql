@@ -60,9 +60,8 @@ begin
         else 'ready'
     end;
     v_flow := jsonb_strip_nulls(
-        v_row.flow
+        (v_row.flow - 'strict')
             || jsonb_build_object(
-                'strict', nullif(v_row.flow -> 'strict', 'false'),
                 'waitsFor', case
                     when v_state <> 'held' then null
                     when v_row.flow ? 'after' then 'jobs'

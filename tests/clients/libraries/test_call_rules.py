@@ -201,7 +201,6 @@ class Arguments(unittest.TestCase):
             ({"flow": {"key": "k", "limit": 1}}, "unknown option limit"),
             ({"flow": {"key": "k", "concurrency": math.nan}}, "finite"),
             ({"flow": {"key": "k", "after": "dead"}}, "flow.after"),
-            ({"flow": {"key": "k", "strict": 1}}, "flow.strict"),
             ({"headers": {"Queen-Id": "1"}}, "header name"),
             ({"headers": {"tenant": 1}}, "tenant must be a string"),
         ]:

@@ -57,16 +57,15 @@ class Calls(TaskCase):
         self.assertTrue(task.unschedule("key"))
 
     def test_a_replay_waits_for_its_flow(self):
-        for flow, state in ({}, "held"), ({"strict": False}, "ready"):
-            task, other = self.task(lambda payload: 1 / 0), self.task()
-            flow = {"key": task.name, "concurrency": 1, **flow}
-            self.work(task)
-            self.error(task, id := task.add(1, flow=flow))
-            task.pause()
-            second = other.add(2, flow=flow)
-            until(lambda other=other, second=second: other.get(second)["state"] == "ready")
-            task.retry(id)
-            self.assertEqual(task.get(id)["state"], state)
+        task, other = self.task(lambda payload: 1 / 0), self.task()
+        flow = {"key": task.name, "concurrency": 1}
+        self.work(task)
+        self.error(task, id := task.add(1, flow=flow))
+        task.pause()
+        second = other.add(2, flow=flow)
+        until(lambda: other.get(second)["state"] == "ready")
+        task.retry(id)
+        self.assertEqual(task.get(id)["state"], "held")
 
     def test_async_client(self):
         async def main():

@@ -24,7 +24,7 @@ describe('before its own time, a job of a flow', { concurrency: 4 }, () => {
         const f = await flowKey(c.queen);
         await f.push('ab', ONE);
         await f.push('x', ONE, TOMORROW);
-        await f.push('y', { ...FINAL, strict: true }, TOMORROW);
+        await f.push('y', FINAL, TOMORROW);
         return [f, await f.take('a')];
     }
 
@@ -131,24 +131,22 @@ describe('a failure', { concurrency: 4 }, () => {
         });
     }
 
-    for (const strict of [false, true]) {
-        it(`in a chain leaves its turn to the step that is added with its id, with strict: ${strict}`, async () => {
-            const f = await flowKey(c.queen, { dedupWindowSeconds: 0 }), step = { ...FINAL, strict };
-            await f.push('abcde', step);
-            const first = await f.take('a');
-            for (const id of 'cd') await f.jobs.cancel(id);
-            await addFromSql(f, 'd', step);
-            await f.push('c', step, { delaySeconds: 0.3 });
-            await f.ack(first);
-            await f.ack(await f.take('b'));
-            for (const mend of [() => f.jobs.run('c'), () => f.push('c', step)]) {
-                await f.ack(await f.take('c'), 'dlq');
-                await f.is({ c: 'failed', d: 'held', e: 'held' });
-                await mend();
-            }
-            for (const id of 'cde') await f.ack(await f.take(id));
-        });
-    }
+    it('in a chain leaves its turn to the step that is added with its id', async () => {
+        const f = await flowKey(c.queen, { dedupWindowSeconds: 0 });
+        await f.push('abcde', FINAL);
+        const first = await f.take('a');
+        for (const id of 'cd') await f.jobs.cancel(id);
+        await addFromSql(f, 'd', FINAL);
+        await f.push('c', FINAL, { delaySeconds: 0.3 });
+        await f.ack(first);
+        await f.ack(await f.take('b'));
+        for (const mend of [() => f.jobs.run('c'), () => f.push('c', FINAL)]) {
+            await f.ack(await f.take('c'), 'dlq');
+            await f.is({ c: 'failed', d: 'held', e: 'held' });
+            await mend();
+        }
+        for (const id of 'cde') await f.ack(await f.take(id));
+    });
 
     it('still counts when another queue or key uses its id', async () => {
         const f = await flowKey(c.queen), other = await flowKey(c.queen, {}, f.key);

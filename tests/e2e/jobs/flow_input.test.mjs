@@ -13,16 +13,16 @@ const ROUTES = [
 ];
 const resultOf = ({ json }) => (json.results ?? json)[0];
 
-it('strict is echoed, and must be a boolean', async () => {
-    const queue = await jobQueue(c.queen, []), key = unique(), error = /flow.strict must be true or false/;
-    const fromSql = (flow) => c.instance.psql(`select queen.push_flow('${queue}', '1', '${JSON.stringify(flow)}')`);
-    for (const flow of [{ key, concurrency: 1, strict: true }, { key, after: 'ended', strict: true }, { key, strict: false }]) {
-        for (const send of ROUTES) assert.deepEqual(resultOf(await send({ queue, payload: 1, flow }))?.flow, flow);
-        await fromSql(flow);
-    }
-    for (const strict of ['true', 1, [true]]) {
-        for (const send of ROUTES) assert.match((await send({ queue, payload: 1, flow: { key, strict } })).json.error, error);
-        await assert.rejects(fromSql({ key, strict }), error);
+it('strict is served, with a warning unless it is true', async () => {
+    const queue = await jobQueue(c.queen, []), key = unique();
+    for (const strict of [true, false]) {
+        const flow = { key, concurrency: 1, strict };
+        for (const send of ROUTES) {
+            const answer = await send({ queue, payload: 1, flow });
+            assert.equal(resultOf(answer).flow.key, key);
+            assert.equal(/flow.strict was ignored/.test(answer.headers['queen-warning']), !strict);
+        }
+        await c.instance.psql(`select queen.push_flow('${queue}', '1', '${JSON.stringify(flow)}')`);
     }
 });
 
@@ -42,8 +42,7 @@ it('a flow that is no object is ignored with a warning', async () => {
 it('queenctl push takes --strict, and passes on a flow that is no object', async () => {
     const queue = await jobQueue(c.queen, []), input = '{"payload":1,"flow":"checkout"}';
     await finish(c, ['push', queue, '--flow', unique(), '--after', 'ended', '--strict', '--id-prefix', 'j'], { input: '1' });
-    assert.match((await finish(c, ['jobs', 'show', queue, 'j1'])).out, /after ended, strict/);
-    assert.match((await finish(c, ['push', queue, '--strict'], { code: 2 })).err, /--strict needs --flow/);
+    assert.match((await finish(c, ['jobs', 'show', queue, 'j1'])).out, /after ended$/m);
     assert.match((await finish(c, ['push', queue, '--items'], { input, warns: true })).err, /flow was ignored/);
     assert.match((await finish(c, ['push', queue, '--items', '--flow', 'k'], { input, code: 1 })).err, /own flow must be an object/);
 });

@@ -89,11 +89,11 @@ describe('a job that is dead in a group that was to get it again', () => {
     }
 });
 
-describe('a strict job whose replay is held', () => {
+describe('a job whose replay is held', () => {
     /* The group g has completed the job "a" since h asked for its replay, which waits for "b". */
     async function heldReplay(jobHistory) {
         const flow = await flowKey(c.queen, { jobHistory, maxWaitTimeSeconds: 3600 });
-        await flow.push('ab', { concurrency: 1, strict: true });
+        await flow.push('ab', { concurrency: 1 });
         const [ofG, ofH] = [await flow.take('a', G), await flow.take('a', H)];
         await flow.ack(ofH, 'dlq');
         assert.equal((await c.queen.post(`/api/v1/jobs/${flow.queue}/a/run`, { consumerGroup: 'h' })).status, 200);

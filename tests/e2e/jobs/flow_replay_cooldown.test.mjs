@@ -1,4 +1,4 @@
-// The cooldown of a strict job's failed run outlasts its replay.
+// The cooldown of a job's failed run outlasts its replay.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { flowKey } from '../../lib/flow_key.mjs';
@@ -7,7 +7,7 @@ import { HOUR } from '../../lib/jobs.mjs';
 import { useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen();
-const TWO_AN_HOUR = { concurrency: 2, cooldownSeconds: HOUR, strict: true };
+const TWO_AN_HOUR = { concurrency: 2, cooldownSeconds: HOUR };
 
 it('a failed run and its replay each take a place', async () => {
     const flow = await flowKey(c.queen);

@@ -35,16 +35,14 @@ const CASES = [
     { steps: 'g runs, h runs, h completes, g completes', starts: true },
     { steps: 'g runs, g completes, h runs, h completes', starts: true },
     { steps: 'g runs, h runs, g completes, h dies, h runs, h completes', starts: true },
-    { steps: 'g runs, h runs, g completes, h completes', starts: true, strict: true },
-    { steps: 'g runs, g completes, h runs, h completes', starts: true, strict: true },
     { steps: 'g runs, g completes', starts: false },
     { steps: 'g runs, h runs, g dies, h completes', starts: false },
     { steps: 'g runs, g dies, g purges, h runs, h completes', starts: false },
 ];
 
-async function deadInBoth({ strict }) {
+async function deadInBoth() {
     const flow = await flowKey(c.queen, { completedRetentionSeconds: 3600, jobHistory: false });
-    await flow.push('a', { strict });
+    await flow.push('a');
     await flow.push('z', { after: 'completed' });
     for (const group of 'gh') await STEPS.dies(flow, group);
     await flow.is({ a: 'failed', z: 'held' });
@@ -58,8 +56,8 @@ describe('the job after a member that has long been dead', { concurrency: 4 }, (
         await passHours(c.queen.instance, 2, false);
     });
 
-    for (const [i, { steps, starts, strict }] of CASES.entries()) {
-        it(`${starts ? 'starts' : 'waits'} if ${steps}${strict ? ' (strict)' : ''}`, async () => {
+    for (const [i, { steps, starts }] of CASES.entries()) {
+        it(`${starts ? 'starts' : 'waits'} if ${steps}`, async () => {
             const flow = flows[i];
             for (const step of steps.split(', ')) {
                 const [group, verb] = step.split(' ');
@@ -72,7 +70,7 @@ describe('the job after a member that has long been dead', { concurrency: 4 }, (
 
 describe('a replay that meets the keeper at its job', () => {
     it('still counts, even if it completes before the keeper looks again', async (t) => {
-        const flow = await deadInBoth({});
+        const flow = await deadInBoth();
         await passHours(c.instance, 2, false);
         await STEPS.runs(flow, 'g');
         await STEPS.completes(flow, 'g');

@@ -25,7 +25,7 @@ describe('tasks in SQL', { concurrency: true }, () => {
         plain: () => ({}),
         delayed: () => ({ delaySeconds: 0.05 }),
         unique: () => ({ uniqueKey: 'k' }),
-        flow: () => ({ flow: { key: unique(), concurrency: 1, strict: true } }),
+        flow: () => ({ flow: { key: unique(), concurrency: 1 } }),
     };
     const ways = {
         debounced: (queue) => c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'a', txn: 'a', data: 1, delaySeconds: 0, headers }]),

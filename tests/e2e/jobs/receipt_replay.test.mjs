@@ -10,7 +10,7 @@ import { finish } from '../ctl/program.mjs';
 
 const c = useQueen();
 const REFUSED = { id: 'a', wrote: false };
-const LOCK = { concurrency: 1, strict: true };
+const LOCK = { concurrency: 1 };
 
 /* The job a has written, and is dead. */
 async function deadJob(fields) {
@@ -62,7 +62,7 @@ for (const route of ['by id', 'by address', 'in bulk']) {
             await writer.assertIdle();
         });
 
-        it('waits for a strict flow', async () => {
+        it('waits for its flow', async () => {
             const flow = await flowKey(c.queen);
             const consumer = consumerOf(c.queen, flow.queue);
             await flow.push('ab', LOCK);

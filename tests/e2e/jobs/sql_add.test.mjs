@@ -23,7 +23,7 @@ describe('queen.add', () => {
         const [queue, overHttp] = await Promise.all([jobQueue(c.queen, []), jobQueue(c.queen, [])]), key = unique();
         await c.queen.pushItems([{ queue: overHttp, payload: 0, flow: { key, concurrency: 1 } }]);
         const items = [{}, { transactionId: 'é'.repeat(500) }, { partition: 'p' }, { deliverAt }, { uniqueKey: 'k' },
-            { flow: { key, concurrency: 1, cooldownSeconds: 0.5, strict: false } }, { flow: { key, after: 'ended' } }, { flow: { key }, deliverAt },
+            { flow: { key, concurrency: 1, cooldownSeconds: 0.5 } }, { flow: { key, after: 'ended' } }, { flow: { key }, deliverAt },
         ].map((options, i) => ({ transactionId: `j${i}`, ...ATTRIBUTES, ...options }));
         for (const name of [queue, overHttp]) await c.queen.pop(name);
         await c.queen.pushItems(items.map((item) => ({ queue: overHttp, payload: { n: 1 }, ...item })));

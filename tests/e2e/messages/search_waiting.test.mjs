@@ -80,7 +80,7 @@ describe('a search for waiting jobs', () => {
     for (const onlyFailedGroup of [false, true]) {
         it(`finds a held replay by its original's id, with onlyFailedGroup ${onlyFailedGroup}`, async () => {
             const flow = await flowKey(c.queen);
-            await flow.push('ab', { concurrency: 1, strict: true });
+            await flow.push('ab', { concurrency: 1 });
             await flow.ack(await flow.take('a'), 'dlq');
             await flow.take('b');
             const [letter] = await deadLetters(c.queen, flow.queue);

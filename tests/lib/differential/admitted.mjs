@@ -9,4 +9,14 @@
  */
 
 /** @type {Entry[]} */
-export const ADMITTED = [];
+export const ADMITTED = [
+    {
+        changelog: 'A job no longer shows `flow.strict`',
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs' } },
+            { do: 'push', items: [{ queue: 'q', id: 'a', flow: { key: 'f', strict: true } }] },
+            { do: 'showJob', queue: 'q', id: 'a' },
+        ],
+        patches: [['job_flow_v1', /'after', v_job.after,/, "'after', v_job.after, 'strict', true,"]],
+    },
+];

@@ -96,7 +96,7 @@ export class Author {
         const item = { queue, id, partition: this.partition(), ...this.#fields('item') };
         if (!this.#jobQueues.has(queue) || !this.uses('flows', 0.7)) return item;
         const rule = this.pick([{}, { concurrency: 1 }, { concurrency: 1 }, { concurrency: 2, cooldownSeconds: 1800 }, { after: this.pick(['completed', 'ended']) }]);
-        return { queue, id, delaySeconds: item.delaySeconds, flow: { key: this.pick(['f', 'f', 'e']), ...rule, ...this.some({ strict: true }) } };
+        return { queue, id, delaySeconds: item.delaySeconds, flow: { key: this.pick(['f', 'f', 'e']), ...rule, strict: true } };
     }
 
     /** @param {string} queue @returns {Step} */

@@ -64,7 +64,7 @@ const TRUNCATION_CASES = {
 const JOB_CASES = {
     step: Object.keys({ ...JOB_WEIGHTS, ...FLOW_KEY_WEIGHTS }),
     'flow added': ['by a push', 'in a transaction', 'from SQL'],
-    'flow held': ['by its limit', 'by a cooldown', 'by other jobs', 'by a failure', 'by a delayed strict job'],
+    'flow held': ['by its limit', 'by a cooldown', 'by other jobs', 'by a failure', 'by a delayed step'],
     'flow released': ['with only a key', 'into a place', 'after completed', 'after ended'].flatMap((how) => [how, `${how}, later`]),
     'flow job': ['completed', 'dead', 'cancelled', 'skipped', 'cleared', 'too old', 'open after a failure', 'forgotten',
         'still failed after its retention', 'added again', 'replayed as held'],

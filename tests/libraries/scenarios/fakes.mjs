@@ -196,7 +196,7 @@ const FLOWS = {
         const key = task.name;
         await task.add(1, { id: 'a', flow: { key }, ...HOUR });
         await task.add(1, { id: 'z', flow: { key, after: 'completed' } });
-        await shows(task, 'z', { state: 'held', flow: { key, strict: true, waitsFor: 'jobs' } });
+        await shows(task, 'z', { state: 'held', flow: { key, waitsFor: 'jobs' } });
         await task.cancel('a');
         await shows(task, 'z', { state: 'held', flow: { waitsFor: 'failure' } });
         await task.add(1, { id: 'a', flow: { key } });

@@ -1,6 +1,6 @@
 // Checks the options of a job, and turns it into an item of a request to the broker.
 import { randomUUID } from 'node:crypto';
-import { checkBoolean, checkNames, checkOptions, isRecord, requirePayload } from './input.mjs';
+import { checkNames, checkOptions, isRecord, requirePayload } from './input.mjs';
 
 /** @import { AddOptions, Flow, When } from '../types.mjs' */
 
@@ -112,7 +112,6 @@ function checkFlow(flow) {
     if (!['completed', 'ended'].includes(flow.after ?? 'ended')) {
         throw new RangeError('flow.after must be "completed" or "ended"');
     }
-    checkBoolean('flow.strict', flow.strict ?? false);
 }
 
 /**

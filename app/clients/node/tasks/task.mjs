@@ -473,7 +473,6 @@ export class Task {
     #itemOf(payload, { headers, ...options }, sharedHeaders) {
         const item = itemOf(this.name, copyOf(payload), options);
         if (typeof item.transactionId !== 'string') throw new TypeError('id must be a string');
-        if (item.flow) item.flow = { ...item.flow, strict: item.flow.strict ?? true };
         item.headers = headersOf(sharedHeaders, headers);
         return item;
     }

@@ -203,8 +203,7 @@ export class FakeStore {
     /** @param {AddedJob} job */
     retry(job) {
         if (job.state === 'dead') {
-            const waitsAgain = job.flow?.strict && job.flow.after;
-            job.state = waitsAgain ? 'held' : 'ready';
+            job.state = job.flow?.after ? 'held' : 'ready';
             job.attempts = 0;
             job.failures = 0;
             delete job.progress;

@@ -63,7 +63,7 @@ class Flow(TypedDict, total=False):
     after: Literal["completed", "ended"]
     """The job waits for the other jobs of its key. Dead and cancelled ones count as ended."""
     strict: bool
-    """A replay waits for its key again, and a delay does not change the turn of an `after` job."""
+    """Has no effect."""
 
 
 class Job(TypedDict, total=False):

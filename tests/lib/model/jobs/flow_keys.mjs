@@ -4,14 +4,13 @@ import { OPEN_STATES, stateOf } from './states.mjs';
 
 const inOrder = (a, b) => a.turnAt - b.turnAt || a.pushed - b.pushed;
 const hasOnlyKey = ({ flow }) => !flow.concurrency && !flow.after;
-const hasFixedTurn = ({ flow, inheritsTurn }) => inheritsTurn || (flow.strict && flow.after);
 const SHORTEST_CANCEL_RECORD = 900;
 // The outcomes of which a removal leaves no trace, so that a completion before a rewind decides.
 const LEFT_TO_HISTORY = { skipped: ['open'], cleared: ['open', 'cancelled'] };
 
 export class FlowKeys {
     /* {id, body, flow, state, dueAt, turnAt, pushed, endedAt, coolsUntil}. A released one has its log and offset, and `outcomes` by cursor.
-     * A strict replay has `replay` until its release. A `replaced` one has failed, and a later member has its id.
+     * A replay has `replay` until its release. A `replaced` one has failed, and a later member has its id.
      * The states `completed`, `replaced` and `forgotten` are final, whatever happens to the job later. */
     members = [];
     reopened = new Set(); // the keys with released replays that the walk has yet to wait for
@@ -21,12 +20,12 @@ export class FlowKeys {
     }
 
     add({ id, body, flow, delaySeconds = 0 }) {
-        const { queue } = this, turnAt = queue.now + (hasFixedTurn({ flow }) ? 0 : delaySeconds);
+        const { queue } = this, turnAt = queue.now + (flow.after ? 0 : delaySeconds);
         const failures = this.inState('failed', flow.key).filter((member) => member.id === id);
-        const step = (hasFixedTurn({ flow }) || flow.after === 'completed') && failures.find((member) => member.flow.after && member.turnAt <= turnAt);
+        const step = flow.after && failures.find((member) => member.flow.after && member.turnAt <= turnAt);
         for (const earlier of failures) earlier.isReplaced = true;
         this.members.push({ id, body, flow, state: 'held', dueAt: queue.now + delaySeconds, turnAt,
-            isDelayed: delaySeconds > 0, pushed: queue.nextEvent(), outcomes: new Map(), ...step && { inheritsTurn: true, turnAt: step.turnAt, pushed: step.pushed } });
+            isDelayed: delaySeconds > 0, pushed: queue.nextEvent(), outcomes: new Map(), ...step && { turnAt: step.turnAt, pushed: step.pushed } });
     }
 
     /* Of one key, or of all. */
@@ -61,7 +60,7 @@ export class FlowKeys {
 
     move(member, delaySeconds) {
         Object.assign(member, { dueAt: this.queue.now + delaySeconds, isMoved: true });
-        if (!hasFixedTurn(member)) Object.assign(member, { turnAt: member.dueAt, pushed: this.queue.nextEvent() });
+        if (!member.flow.after) Object.assign(member, { turnAt: member.dueAt, pushed: this.queue.nextEvent() });
     }
 
     /* Whether an undelayed push of its id is a duplicate of a member that has not reached the log. */
@@ -76,11 +75,11 @@ export class FlowKeys {
         if (this.inState('held').some(isTied)) throw new Unspecified('two held replays with the same turn');
     }
 
-    /* Makes the replay of a dead letter a held member, if its job is strict. row: what the release gives the group. */
+    /* Makes the replay of a dead letter a held member, if its job waits for a key. row: what the release gives the group. */
     holdsReplay({ cursor, message: { offset } }, row) {
         const { queue } = this, dead = this.#at(cursor.log, offset) ?? this.#diedAfterReplay(cursor, offset);
         if (this.inState('held').some(({ replay }) => replay?.cursor === cursor && replay.offset === offset)) return true;
-        if (!dead?.flow.strict || hasOnlyKey(dead)) return false;
+        if (!dead || hasOnlyKey(dead)) return false;
         const { id, body, flow, turnAt, pushed, outcomes } = dead;
         this.members.push({ id, body, flow, state: 'held', dueAt: queue.now, outcomes, replay: { cursor, offset, row, dead },
             ...flow.after ? { turnAt, pushed } : { turnAt: queue.now, pushed: queue.nextEvent() } });
@@ -177,7 +176,7 @@ export class FlowKeys {
         }
         const final = held.find(({ flow }) => flow.after);
         if (!due.includes(final)) {
-            if (due.some(({ flow }) => flow.after)) queue.saw('flow held: by a delayed strict job');
+            if (due.some(({ flow }) => flow.after)) queue.saw('flow held: by a delayed step');
             return undefined;
         }
         const waits = open > 0 || held.some(({ flow }) => !flow.after);

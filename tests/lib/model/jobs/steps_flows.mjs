@@ -58,7 +58,7 @@ export function pushFlow(t) {
     return add(t, Array.from({ length: 1 + random.below(3) }, () => {
         // Hours pass at once, so a delayed job with only a key would race with the others for a place.
         const flow = random.pick(shape), mayWait = flow.concurrency || flow.after || !shape.some(({ concurrency }) => concurrency);
-        return newMember(t, { key, ...flow, ...number % 2 === 1 && { strict: true } }, mayWait && random.chance(0.12) ? HOUR / 2 : undefined);
+        return newMember(t, { key, ...flow }, mayWait && random.chance(0.12) ? HOUR / 2 : undefined);
     }));
 }
 

@@ -64,8 +64,6 @@ def _flow_of(flow: Flow) -> dict[str, object]:
         raise ValueError("flow.concurrency and flow.cooldown_seconds must be finite numbers")
     if flow.get("after") not in (None, "completed", "ended"):
         raise ValueError('flow.after must be "completed" or "ended"')
-    if not isinstance(flow.get("strict"), (bool, type(None))):
-        raise TypeError("flow.strict must be True or False")
     return camel_case(present(**flow))
 
 

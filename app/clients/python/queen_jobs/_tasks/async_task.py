@@ -433,8 +433,6 @@ class AsyncTask[T, **P, R](BaseTask[T, P, R]):
         **options: Any,
     ) -> dict[str, Any]:
         item = item_of(self.name, self._definition.dump(payload), **options)
-        if "flow" in item:
-            item["flow"].setdefault("strict", True)
         if shared or headers:
             item.update(headers_of(shared, headers))
         return item

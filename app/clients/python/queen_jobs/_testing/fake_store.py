@@ -188,8 +188,7 @@ class FakeStore:
 
     def retry(self, job: AddedJob) -> bool:
         if job.state == "dead":
-            waits_again = job.flow.get("strict") and "after" in job.flow
-            job.state = "held" if waits_again else "ready"
+            job.state = "held" if "after" in job.flow else "ready"
             job.attempts = 0
             job.failures = 0
             job.progress = None
