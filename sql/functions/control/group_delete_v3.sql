@@ -19,7 +19,7 @@
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
---             log_cursors_drop_v1 and log_cleanup_begin_v2
+--             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: its label_subscriptions FOR UPDATE ascending by key;
 --             the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by
 --             id; its listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
@@ -155,6 +155,7 @@ begin
         delete from queen.log_walks
         where log_walks.queue_id = v_group.queue_id and log_walks.group_id = v_group.id;
         delete from queen.flow_skips where flow_skips.group_id = v_group.id;
+        perform queen.flow_replays_delete_v1(v_group);
         if p_metadata or v_subscription.queue_id is null then
             delete from queen.consumer_groups_metadata metadata
             where metadata.queue_id = v_group.queue_id and metadata.consumer_group = p_group;

@@ -1,13 +1,13 @@
-// flow.strict: fixed turns, and replays that wait for their flow.
+// Fixed turns, and replays that wait for their flow.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { flowKey } from '../../lib/flow_key.mjs';
 import { passHours } from '../../lib/internals/clock.mjs';
 import { outboxIsEmpty } from '../../lib/internals/outbox.mjs';
-import { until, useQueen } from '../../lib/queen.mjs';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen({ workers: 1, env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
-const LOCK = { concurrency: 1, strict: true }, STEP = { after: 'completed', strict: true };
+const LOCK = { concurrency: 1 }, STEP = { after: 'completed' };
 const [G, H] = ['g', 'h'].map((consumerGroup) => ({ consumerGroup, subscriptionMode: 'all' }));
 const push = (items) => c.queen.post('/api/v1/push', { items });
 const letters = async (f) => (await c.queen.get(`/api/v1/dlq?queue=${f.queue}`)).json.messages.sort((a, b) => a.data.localeCompare(b.data));
@@ -36,7 +36,7 @@ async function deadBehindLock(ids, options) {
     return [f, await f.take('x')];
 }
 
-describe('a strict chain', { concurrency: 4 }, () => {
+describe('a chain', { concurrency: 4 }, () => {
     for (const [way, add] of Object.entries({
         'one push': push,
         async SQL(items) {
@@ -77,14 +77,14 @@ describe('a strict chain', { concurrency: 4 }, () => {
     }
 });
 
-describe('the replay of a strict job', { concurrency: 4 }, () => {
+describe('the replay of a job in a flow', { concurrency: 4 }, () => {
     for (const [how, replay] of Object.entries({
         async run(f) { for (const id of 'ab') assert.equal((await f.jobs.run(id)).json.state, 'held'); },
         'run all': (f) => f.jobs.all('run', 'dead'),
         'single copies': (f) => replayEach(f, {}),
         'single replays for the group': (f) => replayEach(f, { onlyFailedGroup: true }),
-        'bulk copies': (f) => post('/dlq/replay', { queue: f.queue }),
-        'bulk with keepId': (f) => post('/dlq/replay', { queue: f.queue, keepId: true }),
+        'bulk copies': (f) => post('/dlq/replay', { queue: f.queue, onlyFailedGroup: false }),
+        'bulk for the group': (f) => post('/dlq/replay', { queue: f.queue }),
     })) {
         it(`waits for a place, and mends the failure: ${how}`, async () => {
             const [f, running] = await deadBehindLock('ab', { encryptionEnabled: true });
@@ -118,7 +118,7 @@ describe('the replay of a strict job', { concurrency: 4 }, () => {
         const [f] = await deadBehindLock('a');
         await f.push('p', {}, { flow: null });
         await f.ack(await f.take('p'), 'dlq');
-        await post('/dlq/replay', { queue: f.queue });
+        await post('/dlq/replay', { queue: f.queue, onlyFailedGroup: false });
         await only(f, 'p');
         await f.is({ a: 'held', x: 'open' });
     });
@@ -133,23 +133,42 @@ describe('the replay of a strict job', { concurrency: 4 }, () => {
 
     it('from two requests at once runs each job once, and never two together', async () => {
         const [f, running] = await deadBehindLock('abcd');
-        await Promise.all([f.jobs.all('run', 'dead'), post('/dlq/replay', { queue: f.queue }), f.ack(running)]);
+        await Promise.all([f.jobs.all('run', 'dead'), post('/dlq/replay', { queue: f.queue, onlyFailedGroup: false }), f.ack(running)]);
         for (const id of 'abcd') await f.ack(await only(f, id));
         await f.is({});
     });
 
-    it('frees its place if its group was removed while it was held', async () => {
+    for (const [how, path, isCancelled] of [
+        ['from the queue', (f, group) => `${group}/queues/${f.queue}`],
+        ['but for its subscription', (f, group) => `${group}/queues/${f.queue}?deleteMetadata=false`],
+        ['everywhere', (f, group) => group],
+        ['after a cancel of the replay', (f, group) => group, true],
+    ]) {
+        it(`goes with its group, which is removed ${how}`, async () => {
+            const f = await flowKey(c.queen), consumerGroup = unique(), removed = { ...H, consumerGroup };
+            await f.push('ax', LOCK);
+            await f.push('z', STEP);
+            const [good, bad] = [await f.take('a', G), await f.take('a', removed)];
+            await Promise.all([f.ack(good), f.ack(bad, 'dlq')]);
+            const running = await f.take('x', G);
+            await f.jobs.run('a', { consumerGroup });
+            if (isCancelled) await f.jobs.cancel('a', { consumerGroup });
+            await c.queen.request('DELETE', `/api/v1/consumer-groups/${path(f, consumerGroup)}`);
+            await f.is({ x: 'open', z: 'held' });
+            assert.equal((await f.jobs.get('a', { consumerGroup: 'g' })).json.state, 'completed');
+            await f.ack(running);
+            await only(f, 'z', G);
+        });
+    }
+
+    it('leaves the failure if its group is removed, and no other has completed the job', async () => {
         const f = await flowKey(c.queen);
         await f.push('ax', LOCK);
-        const [good, bad] = [await f.take('a', G), await f.take('a', H)];
-        await Promise.all([f.ack(good), f.ack(bad, 'dlq')]);
-        const running = await f.take('x', G);
-        await f.jobs.run('a', { consumerGroup: 'h' });
-        assert.equal((await f.jobs.get('a', { consumerGroup: 'g' })).json.state, 'completed');
+        await f.ack(await f.take('a', H), 'dlq');
+        await f.take('x', H);
+        await f.jobs.run('a');
         await c.queen.request('DELETE', `/api/v1/consumer-groups/h/queues/${f.queue}`);
-        await f.push('y', LOCK);
-        await f.ack(running);
-        await only(f, 'y', G);
+        await f.is({ a: 'failed', x: 'open' });
     });
 
     it('reaches only its group, and mends only that failure', async () => {
@@ -167,7 +186,7 @@ describe('the replay of a strict job', { concurrency: 4 }, () => {
 });
 
 describe('hours later', () => {
-    it('a strict job whose message is gone still waits for a place', async () => {
+    it('a job whose message is gone still waits for a place', async () => {
         const f = await flowKey(c.queen, { completedRetentionSeconds: 3600, jobHistory: false });
         await f.push('ab', LOCK);
         for (const id of 'ab') await f.ack(await f.take(id), 'dlq');

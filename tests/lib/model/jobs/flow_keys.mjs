@@ -91,6 +91,17 @@ export class FlowKeys {
         return true;
     }
 
+    /* The replays that have not been released go with their group, and the failures that they replaced count again. */
+    deleteReplays(cursor) {
+        const deleted = this.members.filter(({ replay }) => replay?.cursor === cursor);
+        this.members = this.members.filter((member) => !deleted.includes(member));
+        for (const { replay: { dead } } of deleted) {
+            if (this.members.some(({ replay }) => replay?.dead === dead)) continue;
+            dead.isReplaced = false;
+            if (dead.state === 'replaced' && !this.#at(dead.log, dead.offset)) dead.state = 'failed';
+        }
+    }
+
     /* Whether a look-up of the id may find a replay that has not been released. */
     hasReplay(id) {
         return this.members.some((member) => member.id === id && member.replay);

@@ -140,6 +140,7 @@ export class JobQueueModel extends QueueModel {
             if (cursor.rows.remove(() => true) > 0) this.saw('remove group: rows deleted');
             this.deadLetters.letters = this.deadLetters.letters.map((letter) => (letter.cursor !== cursor ? letter
                 : { ...letter, rewound: cursor instanceof JobCursor && letter.message.offset >= cursor.log.start }));
+            this.keys.deleteReplays(cursor);
             cursor.startAnew();
             cursor.rows.history = [];
             cursor.rows.dropped.clear();

@@ -55,7 +55,6 @@ export async function clear(t) {
 /* The group's next pop registers it again. Acks of its former leases would find no cursor. */
 export async function removeGroup(t) {
     const flow = t.random.pick(t.model.flows);
-    if (t.model.keys.held.some((member) => member.replay)) throw new Unspecified('a removal while a replay is held');
     if (t.model.keys.dependsOnHistory) throw new Unspecified('a flow job whose completion in one group may have no record');
     t.expect(`remove ${flow.group}`, (await t.request('DELETE', groupPath(t, flow.group))).status, 200);
     t.model.removeGroup(flow);
