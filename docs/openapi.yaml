@@ -327,6 +327,7 @@ tags:
 
       ## Replays
 
+      A bulk replay has `onlyFailedGroup` and `keepId` by default. The two routes for one dead letter do not.
       Without `onlyFailedGroup`, a replay appends a copy of the message to its partition, so every group receives it. The copy has a new `id` and the `transactionId` `dlq:<dead letter's id>`.
       `replayOf` keeps the ids of the first message, even after several replays. Replaying a dead letter without a payload gets 409, with `payloadExpired: true` if a limit or a truncation had deleted its message.
 
@@ -339,7 +340,7 @@ tags:
         It answers `moved`, and `replayedAs` names the existing copy with the status `duplicate`.
       - A replay also pushes nothing if the group's cursor has not yet passed an earlier copy. It does push if `retentionSeconds` or `maxWaitTimeSeconds` could delete that copy.
 
-      With `keepId`, only the group of the dead letter receives the copy, which keeps its `transactionId`. Use it for jobs, so that a look-up or a wait by that id sees the outcome.
+      With `keepId`, only the group of the dead letter receives the copy, which keeps its `transactionId`.
       A job with a receipt of `queen.once`, in any group, is always replayed in this way, unless `queue` names another queue. A `partition` is then ignored with a warning.
 
       The copy expires like any message. If one of those two options deletes it before `audit` has read it, `audit` has neither the message nor a dead letter.
@@ -3412,13 +3413,14 @@ paths:
       operationId: replayDeadLetters
       summary: Replay matching dead letters
       description: |
-        A replay needs `queue`. One call moves up to `limit` dead letters (500, at most 1,000) or about 4 MiB to the end of their partitions, in their original order and in
+        A replay needs `queue`. One call moves up to `limit` dead letters (500, at most 1,000) or about 4 MiB back to the groups that failed them, with their ids and in
         one transaction. Repeat it until `remaining` is 0, passing the first answer's `to` so that messages that fail again are left alone. Repeated and concurrent calls
         replay each dead letter once. Those without a payload stay and are counted in `unreadable`.
-        A job with a receipt also stays if its group does not read the queue. The last call warns of such jobs, and earlier ones may count them in `remaining`.
+        A dead letter also stays if it must return to a group that does not read the queue. The last call counts those in `withoutGroup`, and earlier ones may count them in `remaining`.
+        Naming such a group in `consumerGroup` gets 400.
         With a filter, each call counts the remaining matches, so a larger `limit` helps when there are very many dead letters.
 
-        **Without `onlyFailedGroup`, every group of the queue receives a replayed message again**; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages
+        With `onlyFailedGroup: false`, copies are appended in the original order, and every group of the queue receives them; the answer lists them in `groups`. `replayed` counts matching dead letters, and `copies` the messages
         pushed for them. The dead letters of one message share a copy and move in the same call, so `replayed` can exceed `limit`.
         An unknown field gets 400. During push maintenance, a replay gets 503.
       tags: [Messages and dead letters]
@@ -3461,6 +3463,7 @@ paths:
                   next: {type: string, format: uuid, description: Where the next step of a replay by cause starts.}
                   unreadable: {type: integer}
                   expired: {type: integer, description: 'Those of `unreadable` whose payload had expired, if there are any.'}
+                  withoutGroup: {type: integer, description: 'Dead letters that stay because their group does not read the queue, if there are any.'}
                   to: {type: string, format: date-time}
                   groups: {type: array, items: {type: string}}
                   note: {type: string}
@@ -6468,7 +6471,7 @@ components:
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute.'}
-    OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a replay into a queue with retentionKeepLast gets a warning.'}
+    OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a single replay into a queue with retentionKeepLast gets a warning.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}
     EphemeralNameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}

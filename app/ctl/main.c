@@ -196,8 +196,8 @@ static const struct command commands[] = {
      "add takes a group's next message, and --end-lease if it is leased.\n"
      "Filters: --group, --partition, --cause, --reason, --from TIME, --to TIME; --limit, "
      "--offset.\n"
-     "Every consumer group of the queue receives a replayed message again,\n"
-     "or with --only-failed-group only the group of the dead letter.",
+     "replay returns a message to the group that failed it, under its id.\n"
+     "With --all-groups, it appends a copy with a new id, which every group receives.",
      remote_command},
     {TASK_REPAIR, "seek",
      "QUEUE --group GROUP --to start|end|TIME [--partition NAME] [--dry-run] [--yes]",

@@ -138,7 +138,7 @@ declare namespace Api {
         payloadAvailable?: boolean; payloadExpired?: boolean;
     }
     interface Reason { queue: string; reason: string; cause?: string; variants?: number; count: number; firstFailedAt: string; lastFailedAt: string }
-    interface Replay { replayed: number; remaining: number; unreadable: number; expired?: number; to: string; next?: string; groups: string[] }
+    interface Replay { replayed: number; remaining: number; unreadable: number; expired?: number; withoutGroup?: number; to: string; next?: string; groups: string[] }
     interface LeaseEnd extends Effects { ended: boolean; exhausted?: { outcome: 'dead_letter' | 'dropped'; certain: boolean } }
     interface Effects { skipped: number; redelivered: number }
     interface SeekPlan extends Effects { partitions: number; leases: number; targetOffset?: number }

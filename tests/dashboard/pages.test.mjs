@@ -216,10 +216,12 @@ describe('dashboard', () => {
         await page.setViewportSize(desktop);
         assert.ok(right <= 360, `on a phone, a button ends at ${right}`);
         await ui.press('Replay', ui.row('timeout'));
+        await ui.dialog.getByLabel('To every group, under a new id').check();
         await ui.sees('Every group of the queue', ui.dialog);
         await ui.confirm('Replay 3 dead letters?', 'Replay', 'Replayed 3 dead letters');
         await ui.follow(reason);
         await ui.press('Replay', ui.row('n3'));
+        await ui.dialog.getByLabel('To every group, under a new id').check();
         await ui.confirm('Every group of the queue', 'Replay', 'Replayed 1 dead letter');
         assert.deepEqual((await queen.pop('mail', { ...BILLING, batch: 10 })).json.messages.map(({ data }) => data), expected);
     });
@@ -232,11 +234,11 @@ describe('dashboard', () => {
         await ui.follow('broken');
         for (const [id, button, place] of [['s1', 'Replay', ui.row('s1')], ['s2', 'Replay all']]) {
             await ui.press(button, place);
-            await ui.dialog.getByLabel('Only to the group that failed').check();
+            await ui.sees('only to the group that failed it', ui.dialog);
             assert.equal(await ui.dialog.getByText('Every group of the queue').isVisible(), false);
             await ui.confirm('Replay 1 dead letter?', 'Replay', 'Replayed 1 dead letter');
             const { messages: [message] } = (await queen.pop('shared', { ...BILLING, wait: true })).json;
-            assert.equal(message.replayOf.transactionId, id);
+            assert.equal(message.transactionId, id);
             await queen.ackBatch([{ transactionId: message.transactionId, partitionId: message.partitionId, leaseId: message.leaseId }], 'billing');
             await queen.nothing('shared', AUDIT);
         }

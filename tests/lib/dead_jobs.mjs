@@ -51,5 +51,5 @@ export async function deadLetters(queen, queue) {
 export const replayRequests = ({ id, queue, partitionId, transactionId }) => ({
     'by id': { path: `/api/v1/dlq/${id}/replay`, body: {} },
     'by address': { path: `/api/v1/messages/${partitionId}/${transactionId}/retry`, body: {} },
-    'in bulk': { path: '/api/v1/dlq/replay', body: { queue } },
+    'in bulk': { path: '/api/v1/dlq/replay', body: { queue, onlyFailedGroup: false } },
 });

@@ -50,7 +50,7 @@ describe('once with steps', () => {
         const id = await task.add(1);
         assert.equal((await task.wait(id, WAIT_SECONDS)).state, 'dead');
         steps.push('ship', undefined);
-        await c.queen.post('/api/v1/dlq/replay', { queue: task.name });
+        await c.queen.post('/api/v1/dlq/replay', { queue: task.name, onlyFailedGroup: false });
         assert.equal((await task.wait(id, WAIT_SECONDS)).state, 'completed');
         assert.deepEqual(answers, [true, true, false, false, true, true]);
         assert.deepEqual(warnings, []);

@@ -28,4 +28,10 @@ export const ADMITTED = [
         error: /JWT_JWKS_URL needs JWT_AUDIENCE/,
         changelog: '`JWT_JWKS_URL` needs `JWT_AUDIENCE`',
     },
+    {
+        file: 'tests/e2e/docs/statements.test.mjs',
+        test: 'a replay in docs/jobs.md also reaches a group that has completed the job',
+        error: /\^dlq:/,
+        changelog: 'now replay only to the failed group',
+    },
 ];

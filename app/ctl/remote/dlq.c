@@ -16,8 +16,7 @@ static bool replay_call(struct client *client, const struct options *options, co
     for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
         json_tree_add_text(body, options_parameter(filters[i]), options->value[filters[i]]);
     json_tree_add_text(body, "to", to);
-    if (options->value[OPT_ONLY_FAILED_GROUP])
-        json_tree_add_bool(body, "onlyFailedGroup", true);
+    json_tree_add_bool(body, "onlyFailedGroup", options->value[OPT_ALL_GROUPS] == NULL);
     if (limit > 0 && answer_has(client->answer, "next"))
         json_tree_add_text(body, "startAt", answer_text(&client->arena, client->answer, "next"));
     if (limit == 0)
@@ -74,7 +73,7 @@ bool command_dlq_replay(struct client *client, const struct options *options)
         terminal_note("Dead letters that stay because they have no payload: %lld.", unreadable);
     if (answer_has(plan, "expired"))
         terminal_note("Of those, the payload had expired: %lld.", answer_int(plan, "expired"));
-    if (wanted > 0 && options->value[OPT_ONLY_FAILED_GROUP])
+    if (wanted > 0 && options->value[OPT_ALL_GROUPS] == NULL)
         terminal_note("%s", answer_text(&client->arena, plan, "note"));
     else if (wanted > 0)
         terminal_note(

@@ -50,7 +50,8 @@ static const struct {
     [OPT_GROUP] = {"group", "consumerGroup", .letter = 'g'},
     [OPT_PARTITION] = {"partition", "partition", .letter = 'p'},
     [OPT_REASON] = {"reason", .parameter = "reason"},
-    [OPT_ONLY_FAILED_GROUP] = {"only-failed-group", .flag = true},
+    [OPT_ONLY_FAILED_GROUP] = {"only-failed-group", .flag = true}, /* the default */
+    [OPT_ALL_GROUPS] = {"all-groups", .flag = true},
     [OPT_FROM] = {"from", .parameter = "from"},
     [OPT_TO] = {"to", .parameter = "to"},
     [OPT_SEARCH] = {"search", .parameter = "search"},
@@ -399,6 +400,8 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
         return terminal_error("--from-item needs --items");
     if (out->value[OPT_DELAY] != NULL && out->value[OPT_AT] != NULL)
         return terminal_error("give --delay or --at, not both");
+    if (out->value[OPT_ALL_GROUPS] != NULL && out->value[OPT_ONLY_FAILED_GROUP] != NULL)
+        return terminal_error("give --all-groups or --only-failed-group, not both");
     options_resolve_time(&out->value[OPT_AT], out->at);
     options_resolve_time(&out->value[OPT_FROM], out->from);
     options_resolve_time(&out->value[OPT_TO], out->to);

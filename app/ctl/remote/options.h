@@ -73,6 +73,7 @@ enum option_id {
     OPT_FLOW_STRICT,
     OPT_FORCE,
     OPT_BEFORE_OFFSET,
+    OPT_ALL_GROUPS,
     OPT_COUNT,
 };
 

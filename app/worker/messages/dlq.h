@@ -52,7 +52,8 @@ struct store_message dlq_replay_message(struct worker *w, struct arena *arena, s
 void dlq_replay_keep_id(struct store_message *copy, struct arena *arena, const PGresult *r,
                         int row);
 
-/* Reads the fields onlyFailedGroup and keepId, which implies the former. */
+/* Reads the fields onlyFailedGroup and keepId, which implies the former. An absent field leaves
+ * the caller's default. */
 [[nodiscard]] bool dlq_replay_read_target(struct json_value only, struct json_value keep,
                                           bool *only_failed_group, bool *keep_id, struct err *err);
 

@@ -18,8 +18,7 @@ enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };
 PG_STATEMENT(
     plan_statement, "dlq_replay_plan",
     "select " DLQ_LETTER_SQL ", partition_id, replayable, unreadable, upto, groups, stranded,"
-    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id), expired,"
-    " (select queen.dlq_replay_warning_v1($1) where not $10)"
+    " queen.dlq_is_held_v1(l.id, p_for_group => $10), queen.dlq_keeps_id_v1(l.id), expired"
     " from queen.dlq_replay_plan_v2(" DLQ_FILTER_SQL ", $8, " DLQ_CAUSE_SQL
     ", p_start_at => $9, p_each => $10) as l" DLQ_TARGET_SQL("$10 and l.payload is not null"),
     DLQ_FILTER_TYPES, PG_INT4, PG_UUID, PG_BOOL);
@@ -33,8 +32,7 @@ enum {
     PLAN_STRANDED,
     PLAN_HELD,
     PLAN_KEEPS_ID,
-    PLAN_EXPIRED,
-    PLAN_WARNING
+    PLAN_EXPIRED
 };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
@@ -79,7 +77,7 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
     audit_done(bulk->admin.audit, (int64_t)bulk->letter_count);
     if (bulk->stranded > 0)
         request_warn(bulk->admin.r,
-                     "jobs with a receipt that stay dead, because their group does not read the "
+                     "dead letters that stay, because their group does not read the "
                      "queue: %lld; start its consumer, and replay them again",
                      (long long)bulk->stranded);
     BUF_PUT_LITERAL(body, "{\"success\":true,\"dryRun\":");
@@ -90,6 +88,8 @@ static int bulk_answer(const struct bulk *bulk, struct buf *body)
     json_write_time(body, bulk->upto_us);
     if (bulk->expired > 0)
         buf_printf(body, ",\"expired\":%lld", (long long)bulk->expired);
+    if (bulk->stranded > 0)
+        buf_printf(body, ",\"withoutGroup\":%lld", (long long)bulk->stranded);
     if (bulk->has_next) {
         BUF_PUT_LITERAL(body, ",\"next\":");
         json_write_uuid(body, &bulk->next);
@@ -205,8 +205,6 @@ static int plan_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (bulk->has_next)
         bulk->next = pg_get_uuid(r, 0, LETTER_ID);
     bulk->groups = arena_copy(request_arena(admin->r), pg_get_bytes(r, 0, PLAN_GROUPS));
-    if (bulk->replayable > 0 && !pg_is_null(r, 0, PLAN_WARNING))
-        request_warn(admin->r, "%.*s", SLICE_ARGS(pg_get_bytes(r, 0, PLAN_WARNING)));
     bulk->letter_count = (size_t)PQntuples(r) - 1;
     bulk->copy_count = bulk->segment_count = bulk->retry_count = 0;
     if (bulk->letter_count == 0)
@@ -276,6 +274,7 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         return 400;
     }
     bulk->limit = BULK_DEFAULT_LIMIT;
+    bulk->only_failed_group = true;
     input_current()->date_is_start = true;
     if (!json_field_document(request_body(r), &body, err) ||
         !json_field_peek(body, JSON_FIELDS(fields), err) ||
@@ -286,6 +285,8 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         (void)err_prefix(err, "bad body");
         return 400;
     }
+    if (!json_present(keep))
+        bulk->keep_id = bulk->only_failed_group;
     if (json_present(start_at) &&
         !uuid_read(json_prose(start_at, request_arena(r)), &bulk->start_at)) {
         (void)err_set(err, "bad body: startAt must be the id that a step returned as next");

@@ -250,7 +250,7 @@ bool dlq_replay_read_target(struct json_value only, struct json_value keep, bool
 {
     if (!json_field_bool(keep, "keepId", keep_id, err))
         return false;
-    *only_failed_group = *keep_id;
+    *only_failed_group |= *keep_id;
     if (!json_field_bool(only, "onlyFailedGroup", only_failed_group, err))
         return false;
     return *only_failed_group || !*keep_id ||

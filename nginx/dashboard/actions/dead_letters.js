@@ -1,11 +1,9 @@
 // Replay and purge. Both leave alone the dead letters that arrive after the count was shown.
 import { get, path, post, remove } from '../core/api.js';
 import { count, groupName, number } from '../core/format.js';
-import { leasesEachJob } from '../core/jobs.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { facts, notice } from '../ui/parts.js';
-import { loadQueue } from './queue.js';
 
 /** @typedef {{queue: string, reason?: string, cause?: string, consumerGroup?: string, partition?: string}} Filter */
 
@@ -13,25 +11,19 @@ const REPLAY_WARNING = 'Every group of the queue receives a replayed message, in
     + 'One copy replaces the dead letters of all these groups. '
     + 'A job with a receipt keeps its id, and returns only to the group in which it died.';
 
-const KEEP_LAST_WARNING = 'This queue has retentionKeepLast. A replayed message becomes the newest of its partition, so retention may delete the true latest state. '
-    + 'A replay only to the group that failed (onlyFailedGroup) appends nothing.';
-
-const JOB_EFFECT = 'A job runs again under its own id, with all its retries, and only in the group in which it died.';
-
-/** Asks who receives the replay. A job queue starts with the other answer.
- * @param {string} queue @param {HTMLElement} forAll what holds only for a replay to all groups */
-async function receivers(queue, forAll) {
-    const { options } = await loadQueue(queue), hasJobs = leasesEachJob(options);
-    if (options.retentionKeepLast) forAll.append(notice('warn', KEEP_LAST_WARNING));
-    const forOne = el('p', '', JOB_EFFECT), box = el('input', { type: 'checkbox', onchange: update });
+/** Asks who receives the replay. @param {...HTMLElement} more what else to show for a replay to all groups */
+function receivers(...more) {
+    const forOne = el('p', '', 'A message returns under its own id, with all its retries, and only to the group that failed it.');
+    const forAll = el('div', '', ...more, notice('warn', REPLAY_WARNING));
+    const box = el('input', { type: 'checkbox', onchange: update });
     function update() {
-        forAll.hidden = box.checked !== hasJobs;
-        forOne.hidden = !hasJobs || box.checked;
+        forAll.hidden = !box.checked;
+        forOne.hidden = box.checked;
     }
     update();
     return {
-        element: el('div', 'stack', forOne, forAll, el('label', 'tick', box, hasJobs ? 'To every group, under a new id' : 'Only to the group that failed')),
-        choice: () => (hasJobs ? !box.checked && { keepId: true } : box.checked && { onlyFailedGroup: true }),
+        element: el('div', 'stack', forOne, forAll, el('label', 'tick', box, 'To every group, under a new id')),
+        choice: () => ({ onlyFailedGroup: !box.checked, keepId: !box.checked }),
     };
 }
 
@@ -42,7 +34,7 @@ const describe = (filter) => ({ Queue: filter.queue, Cause: filter.cause, Reason
 export async function replayAll(filter) {
     /** @type {Api.Replay} */
     const plan = await post('dlq/replay', { ...filter, dryRun: true });
-    const { element, choice } = await receivers(filter.queue, el('div', '', facts({ 'Delivered to': plan.groups.map(groupName).join(', ') }), notice('warn', REPLAY_WARNING)));
+    const { element, choice } = receivers(facts({ 'Delivered to': plan.groups.map(groupName).join(', ') }));
     let replayed = 0;
     ask({
         title: `Replay ${count(plan.remaining, 'dead letter')}?`,
@@ -56,6 +48,7 @@ export async function replayAll(filter) {
             } while (step.remaining > 0 && step.replayed > 0 && progress(`Replayed ${number(replayed)} of ${number(plan.remaining)}…`));
             return `Replayed ${count(replayed, 'dead letter')}.`
                 + (step.remaining > 0 ? ` Left: ${number(Math.max(step.remaining, plan.remaining - replayed))}.` : '')
+                + (step.withoutGroup ? ` Left until their group reads the queue again: ${number(step.withoutGroup)}.` : '')
                 + (step.unreadable > 0 ? ` Left without a readable payload: ${number(step.unreadable)}.` : '')
                 + (step.expired ? ` Of those, the payload had expired: ${number(step.expired)}.` : '');
         },
@@ -63,14 +56,14 @@ export async function replayAll(filter) {
 }
 
 /** @param {Api.DeadLetter} letter */
-export async function replayOne({ id, queue, transactionId }) {
-    const { element, choice } = await receivers(queue, el('div', '', notice('warn', REPLAY_WARNING)));
+export function replayOne({ id, queue, transactionId }) {
+    const { element, choice } = receivers();
     ask({
         title: 'Replay 1 dead letter?',
         body: [facts({ Queue: queue, Message: transactionId }), element],
         confirm: 'Replay',
         async run() {
-            await post(path`dlq/${id}/replay`, { ...choice() });
+            await post(path`dlq/${id}/replay`, choice());
             return 'Replayed 1 dead letter.';
         },
     });

@@ -31,7 +31,7 @@ function reasonCell({ reason, variants = 1, filter }) {
 /** @param {Record<string, string>} query */
 export function deadLettersPage(query) {
     return [
-        heading('Dead letters', 'Grouped by reason. A replay keeps their order and delivers them to every group of the queue. A job runs again under its id.'),
+        heading('Dead letters', 'Grouped by reason. A replay returns each to the group that failed it, under its id.'),
         listing({
             filters: [queueFilter(query), groupFilter(query), exactFilter('Partition', 'partition', query),
                 choice('Ids and numbers', 'groupBy', { cause: 'Ignore them', reason: 'Tell them apart' }, query.groupBy)],

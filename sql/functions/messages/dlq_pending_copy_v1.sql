@@ -3,7 +3,7 @@
 -- Parameters: p_partition_id, p_group, p_offset  of the dead letter
 -- Returns:    the copy's offset, or NULL. Always NULL in a queue that deletes unconsumed messages
 --             by age, because the copy may be about to expire.
--- Tables:     dlq_copies, log_partitions, queues (read); those of dlq_group_awaits_v1
+-- Tables:     dlq_copies (read); those of dlq_group_will_get_v1
 -- Locks:      none
 create or replace function queen.dlq_pending_copy_v1(
     p_partition_id uuid, p_group text, p_offset bigint
@@ -20,14 +20,11 @@ declare
         where c.partition_id = p_partition_id and c.origin = v_origin
     );
 begin
-    return (
-        select v_newest
-        from queen.log_queue_of_v1(p_partition_id) as q
-        where v_newest > p_offset
-          and q.max_wait_time_seconds = 0
-          and not (q.retention_enabled and q.retention_seconds > 0)
-          and queen.queue_byte_limit_v1(row(q.*)) = 0
-          and queen.dlq_group_awaits_v1(p_partition_id, p_group, v_newest)
-    );
+    if v_newest > p_offset then
+        return case
+            when queen.dlq_group_will_get_v1(p_partition_id, p_group, v_newest) then v_newest
+        end;
+    end if;
+    return null;
 end
 $$;

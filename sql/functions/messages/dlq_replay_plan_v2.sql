@@ -20,7 +20,7 @@
 --             come first, one for each original, by partition id and offset; the others have no
 --             payload.
 --             Each dead letter with a receipt (dlq_keeps_id_v1) is among those to push.
---             Without p_each, a step passes over those of dlq_is_stranded_v1. They have no index
+--             A step passes over those of dlq_is_stranded_v1. They have no index
 --             either, so only the last step counts them, in `stranded`. Until then they may count
 --             as replayable.
 --             A step ends once it holds 4 MiB.
@@ -82,10 +82,14 @@ declare
         select named.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as named
     );
     v_looks_ahead constant boolean := p_cause <> '' and p_limit > 0;
+    -- dlq_retry_target_v1 refuses a replay for a named group that does not read the queue.
     c_readers constant text[] := array(
         select log_groups.consumer_group
         from queen.log_groups
+        join queen.consumer_groups_metadata using (queue_id, consumer_group)
         where log_groups.queue_id = v_queue and log_groups.cursors_from is not null
+        union all
+        select p_group where p_each and p_group <> ''
     );
     v_start record;
 begin
@@ -126,7 +130,7 @@ begin
                       and queen.dlq_selects_v1(
                           row(letter.*), p_group, p_from, v_upto, p_reason, p_cause)
                       and letter.payload is not null
-                      and (p_each or not queen.dlq_is_stranded_v1(row(letter.*), c_readers))
+                      and not queen.dlq_is_stranded_v1(row(letter.*), c_readers, p_each)
                       and (v_start.partition_id is null
                            or (letter.partition_id, letter."offset")
                                >= (v_start.partition_id, v_start."offset"))
@@ -156,7 +160,7 @@ begin
         select matching.*
         from matching
         where matching.payload is not null
-          and (p_each or not queen.dlq_is_stranded_v1(row(matching.*), c_readers))
+          and not queen.dlq_is_stranded_v1(row(matching.*), c_readers, p_each)
           and (v_start.partition_id is null
                or (matching.partition_id, matching."offset")
                    >= (v_start.partition_id, v_start."offset"))
@@ -198,7 +202,7 @@ begin
         ) as letter
         where placed.bytes_before < c_step_bytes
           and queen.dlq_selects_v1(row(letter.*), p_group, p_from, v_upto, p_reason, p_cause)
-          and (p_each or not queen.dlq_is_stranded_v1(row(letter.*), c_readers))
+          and not queen.dlq_is_stranded_v1(row(letter.*), c_readers, p_each)
     ),
     -- 6. In a replay by cause, look one step ahead.
     ahead as (
@@ -215,14 +219,13 @@ begin
             select
             from matching
             where matching.payload is not null
-              and queen.dlq_is_stranded_v1(row(matching.*), c_readers)
+              and queen.dlq_is_stranded_v1(row(matching.*), c_readers, p_each)
             order by matching.queue_id, matching.partition_id, matching."offset", matching.failed_at
         ) as stranded_letters
-        where not p_each
-          and case
-              when v_looks_ahead then not exists (select from ahead)
-              else (select count(*) from taken) < p_limit
-          end
+        where case
+                  when v_looks_ahead then not exists (select from ahead)
+                  else (select count(*) from taken) < p_limit
+              end
     )
     -- 8. Return the row of counts, and then the dead letters of the step.
     select answer.replayable, answer.unreadable, v_upto, answer.groups, answer.partition_id,

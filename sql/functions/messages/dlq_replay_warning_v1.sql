@@ -1,4 +1,4 @@
--- dlq_replay_warning_v1: the warning for a replay that appends copies to a queue; NULL = none.
+-- dlq_replay_warning_v1: the warning for a single replay that appends to a queue; NULL = none.
 --
 -- Parameters: p_queue  the stored name
 -- Tables:     queues (read)
@@ -8,8 +8,8 @@ returns text
 language sql stable
 as $$
     select 'the queue has retentionKeepLast, and a replayed message becomes the newest of its '
-           'partition, so retention may delete the true latest state; onlyFailedGroup '
-           '(--only-failed-group) appends nothing'
+           'partition, so retention may delete the true latest state; onlyFailedGroup appends '
+           'nothing'
     from queen.queues
     where queues.name = p_queue and queues.retention_keep_last > 0;
 $$;

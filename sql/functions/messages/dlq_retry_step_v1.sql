@@ -6,6 +6,7 @@
 -- Returns:    false if one of the dead letters is gone; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1 and dlq_retry_target_v1
 -- Algorithm:  the replay of a job in a flow waits for its key first.
+--             A message that an ordered cursor will get anyway, as after a seek, needs no copy.
 -- Tables:     log_dlq (delete), those of dlq_retry_target_v1, dlq_hold_v1 and job_replays_open_v1
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE
 --             ascending, the log_dlq rows ascending by id, log_jobs
@@ -63,6 +64,8 @@ begin
         from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
         join queen.log_dlq d on d.id = u.id
         cross join lateral queen.dlq_retry_target_v1(u.id) as t
+        where queen.job_cursor_is_v1(d.partition_id, d.consumer_group)
+          or not queen.dlq_group_will_get_v1(d.partition_id, d.consumer_group, d."offset")
         order by t.group_id, d.partition_id, d."offset", u.blob is null, d.failed_at desc
     );
     delete from queen.log_dlq d where d.id = any (p_ids);

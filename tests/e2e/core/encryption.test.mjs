@@ -156,7 +156,7 @@ test('a bulk replay encrypts dead letters from before the queue was encrypted, a
     await queen.configure(queue, { encryptionEnabled: true });
     await deadLetter(queue);
     await queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
-    assert.equal((await post('/api/v1/dlq/replay', { queue })).replayed, 2);
+    assert.equal((await post('/api/v1/dlq/replay', { queue, onlyFailedGroup: false })).replayed, 2);
     assert.ok(!(await stored(queue)).includes(MARKER));
     await (await takeWhole(queue)).complete();
     await takeWhole(queue);

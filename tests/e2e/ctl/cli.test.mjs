@@ -125,11 +125,11 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
 
     it('dlq replay asks on a terminal, shows progress and keeps the order across steps', async () => {
         const queue = unique();
-        const onTerminal = (input, code) => ctl(['-qec', `queenctl dlq replay ${queue}`, '/dev/null'], { program: 'script', input, code });
+        const onTerminal = (input, code) => ctl(['-qec', `queenctl dlq replay ${queue} --all-groups`, '/dev/null'], { program: 'script', input, code });
         await manyDeadLetters(c.queen, queue, 1500);
-        assert.match((await ctl(['dlq', 'replay', queue, '--dry-run'])).err, /1500[^]*Every consumer group/);
+        assert.match((await ctl(['dlq', 'replay', queue, '--all-groups', '--dry-run'])).err, /1500[^]*Every consumer group/);
         await onTerminal('n\n', 1);
-        assert.deepEqual(await json(['dlq', 'replay', queue, '--limit', '1', '-y']), { replayed: 1, remaining: 1499, unreadable: 0 });
+        assert.deepEqual(await json(['dlq', 'replay', queue, '--all-groups', '--limit', '1', '-y']), { replayed: 1, remaining: 1499, unreadable: 0 });
         assert.match((await onTerminal('y\n', 0)).out, /Continue\?[^]*Replayed 1000 of 1499/);
         assert.deepEqual((await stored(queue)).slice(1), upTo(1500));
     });
@@ -203,7 +203,7 @@ describe('a broker with tokens, tenants, encryption and limited history', () => 
         await post('consumer-groups/g/queues/q/seek', { timestamp: '2020-01-01' });
         await ctl(['dlq', 'add', 'q', '-g', 'g', '-p', 'Default', '-y']);
         assert.match((await ctl(['dlq', 'list', '--json'])).out, /"isEncrypted":true/);
-        await ctl(['dlq', 'replay', 'q', '-y']);
+        await ctl(['dlq', 'replay', 'q', '--all-groups', '-y']);
         await post('system/maintenance/pop', { enabled: true });
         const [{ state, head }] = JSON.parse((await ctl(['why', 'q', '--json'])).out).partitions;
         assert.deepEqual([state, head.offset, head.data, head.headers], ['maintenance', 1, 'secret', { h: 'v' }]);

@@ -33,20 +33,18 @@ describe('as the manual says,', { concurrency: true }, () => {
         await c.queen.nothing(await afterFailure({ retryMode: quoted('docs/job-rules.md', /For strict order, set `retryMode: "(\w+)"`/) }), ONE);
     });
 
-    for (const [page, pattern, reachesAll] of /** @type {const} */ ([
-        ['docs/jobs.md', /After a fix, `queenctl (.+?)`/, false],
-        ['docs/tools.md', /For a job queue, use `queenctl (.+?)`/, false],
-        ['docs/jobs.md', /Avoid `queenctl (.+?)`/, true],
+    for (const [page, pattern] of /** @type {const} */ ([
+        ['docs/jobs.md', /After a fix, `queenctl (.+?)`/],
+        ['docs/tools.md', /queenctl (dlq replay orders) --cause 'card declined'\n/],
     ])) {
-        it(`a replay in ${page} ${reachesAll ? 'also reaches' : 'spares'} a group that has completed the job`, async () => {
+        it(`a replay in ${page} spares a group that has completed the job`, async () => {
             const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];
             await c.queen.push(queue, ['a']);
             await (await c.queen.take(queue, ['a'], done)).complete();
             await (await c.queen.take(queue, ['a'], failed)).ack([['a', 'dlq']]);
-            await finish(c, [...quoted(page, pattern).replace(/mail|QUEUE/, queue).split(' '), '--group', 'failed', '--yes'], { warns: reachesAll });
-            assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, reachesAll ? /^dlq:/ : /^a$/);
-            assert.equal((await c.queen.pop(queue, done)).status, reachesAll ? 200 : 204);
-            if (reachesAll) assert.equal((await c.queen.get(`/api/v1/jobs/${queue}/a?consumerGroup=failed`)).json.reason, 'replayed');
+            await finish(c, [...quoted(page, pattern).replace(/mail|orders/, queue).split(' '), '--group', 'failed', '--yes']);
+            assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, /^a$/);
+            assert.equal((await c.queen.pop(queue, done)).status, 204);
         });
     }
 

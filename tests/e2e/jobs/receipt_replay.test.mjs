@@ -103,7 +103,7 @@ describe('a job whose group was removed', { concurrency: true }, () => {
     for (const filter of [[], ['--cause', 'declined']]) {
         it(`stays dead while queenctl replays the others ${filter.join(' ')}`, async () => {
             const queue = await queueWithoutGroup();
-            const { out, err } = await finish(c, ['dlq', 'replay', queue, ...filter, '--yes'], { warns: true });
+            const { out, err } = await finish(c, ['dlq', 'replay', queue, ...filter, '--all-groups', '--yes'], { warns: true });
             assert.equal(out, 'Replayed 1, 0 remaining.\n');
             assert.match(err, /their group does not read the queue: 1/);
             assert.deepEqual((await deadLetters(c.queen, queue)).map((letter) => letter.transactionId), ['a']);

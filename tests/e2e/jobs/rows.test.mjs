@@ -341,7 +341,7 @@ describe('open jobs', { concurrency: 4 }, () => {
         const queue = await make(['x']);
         await (await c.queen.take(queue, ['x'], A)).ack([['x', 'dlq']]);
         await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
-        await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: true });
+        await c.queen.post('/api/v1/dlq/replay', { queue, keepId: false });
         assert.ok((await transact([], { positions: [{ queue, partition: 'Default', consumerGroup: 'a', offset: 0 }] })).success);
         assert.equal((await c.queen.pop(queue, A)).json?.messages[0].replayOf.transactionId, 'x');
     });
@@ -350,7 +350,7 @@ describe('open jobs', { concurrency: 4 }, () => {
         for (const [purged, error] of [[false, ERROR_UNRESOLVABLE], [true, ERROR_LEASE]]) {
             const queue = await make(['x']);
             await (await c.queen.take(queue, ['x'], A)).ack([['x', 'dlq']]);
-            await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: true });
+            await c.queen.post('/api/v1/dlq/replay', { queue, keepId: false });
             const [copy] = (await c.queen.pop(queue, A)).json.messages;
             await ack(copy, 'completed');
             if (purged) await purgeHashes(c.instance, queue);
@@ -366,7 +366,7 @@ describe('open jobs', { concurrency: 4 }, () => {
         const [original] = (await c.queen.take(queue, ['x'], A)).messages;
         await ack(original, 'dlq');
         await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
-        await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: true });
+        await c.queen.post('/api/v1/dlq/replay', { queue, keepId: false });
         await c.queen.nothing(queue, B);
         const [copy] = (await c.queen.pop(queue, A)).json.messages;
         const kept = ({ partitionId, offset, createdAt, data, deliveryAttempt }) => [partitionId, offset, createdAt, data, deliveryAttempt];

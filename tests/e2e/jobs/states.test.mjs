@@ -28,7 +28,7 @@ describe('a job that did not succeed is cancelled', { concurrency: 4 }, () => {
     for (const [how, reason, end] of [
         ['is purged', 'purged', (queue) => c.queen.request('DELETE', `/api/v1/dlq?queue=${queue}`)],
         ['is deleted', 'purged', (_, letter) => c.queen.request('DELETE', `/api/v1/messages/${letter.partitionId}/x`)],
-        ['is replayed with others', 'replayed', (queue) => post('dlq/replay', { queue })],
+        ['is replayed with others', 'replayed', (queue) => post('dlq/replay', { queue, onlyFailedGroup: false })],
         ['is replayed', 'replayed', (_, letter) => post(`dlq/${letter.id}/replay`, {})],
         ['ages out', 'expired', (queue) => ageLetters(c.instance, queue, '2 days', 'failed_at')],
     ]) {

@@ -1,4 +1,4 @@
-// Many dead letters at once: the true count, reasons, and bulk replay.
+// Many dead letters at once: the true count, reasons, and bulk replay to all groups.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deadLetters, manyDeadLetters, upTo } from '../../lib/dead_letters.mjs';
@@ -9,7 +9,7 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
     const c = useQueen();
     const send = (body, search = '') => c.queen.post(`/api/v1/dlq/replay${search}`, body);
     const replay = async (body) => {
-        const answer = await send(body);
+        const answer = await send({ onlyFailedGroup: false, ...body });
         assert.equal(answer.status, 200, answer.text);
         return answer.json;
     };

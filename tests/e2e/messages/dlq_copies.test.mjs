@@ -13,7 +13,7 @@ import { caller } from '../../lib/tenant_routes.mjs';
 let queen, second;
 const post = (route, body = {}, host = queen) => caller(host).ok('POST', `/api/v1/${route}`, body);
 const letters = async (queue, consumerGroup) => (await queen.dlq({ queue, consumerGroup })).json.messages;
-const bulk = (queue, more) => post('dlq/replay', { queue, ...more });
+const bulk = (queue, more) => post('dlq/replay', { queue, onlyFailedGroup: false, ...more });
 const seekToEnd = (queue, group) => post(`consumer-groups/${group}/queues/${queue}/seek`, { toEnd: true });
 
 /* Acks up to `most` messages of the group with the status, and returns them. */
@@ -43,9 +43,9 @@ async function failed({ groups = ['a', 'b'], items = [{}], options } = {}) {
 const ROUTES = {
     'by id': (letter, host) => post(`dlq/${letter.id}/replay`, {}, host),
     'by address': (letter, host) => post(`messages/${letter.partitionId}/${letter.transactionId}/retry`, {}, host),
-    'in bulk': ({ queue }, host) => post('dlq/replay', { queue }, host),
-    'in steps': ({ queue }, host) => post('dlq/replay', { queue, limit: 1 }, host),
-    'by group': ({ queue, consumerGroup }, host) => post('dlq/replay', { queue, consumerGroup }, host),
+    'in bulk': ({ queue }, host) => post('dlq/replay', { queue, onlyFailedGroup: false }, host),
+    'in steps': ({ queue }, host) => post('dlq/replay', { queue, onlyFailedGroup: false, limit: 1 }, host),
+    'by group': ({ queue, consumerGroup }, host) => post('dlq/replay', { queue, onlyFailedGroup: false, consumerGroup }, host),
 };
 
 describe('a replay', () => {

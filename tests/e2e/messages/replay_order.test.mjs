@@ -4,7 +4,6 @@ import { describe, it } from 'node:test';
 import { makeJobsDue } from '../../lib/internals/job_rows.mjs';
 import { Batch, unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { finish } from '../ctl/program.mjs';
 
 describe('replays of a partition', () => {
     const c = useQueen();
@@ -75,13 +74,9 @@ describe('replays of a partition', () => {
         const WARNING = /retentionKeepLast.*onlyFailedGroup/;
         const warning = async (answer) => (await answer).headers['queen-warning'] ?? '';
         const replayOne = async (from, body) => c.queen.post(`/api/v1/dlq/${(await c.queen.dlq({ queue: from })).json.messages[0].id}/replay`, body);
-        assert.match(await warning(replay(queue, { dryRun: true })), WARNING);
-        assert.match((await finish(c, ['dlq', 'replay', queue, '--dry-run'], { warns: true })).err, WARNING);
-        assert.equal(await warning(replay(queue, { dryRun: true, onlyFailedGroup: true })), '');
         assert.equal(await warning(replayOne(queue, { onlyFailedGroup: true })), '');
         assert.match(await warning(replayOne(queue, {})), WARNING);
-        assert.match(await warning(replay(queue)), WARNING);
         assert.match(await warning(replayOne(plain, { queue })), WARNING);
-        assert.equal(await warning(replay(plain)), '');
+        assert.equal(await warning(replayOne(plain, {})), '');
     });
 });

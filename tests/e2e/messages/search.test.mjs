@@ -61,7 +61,7 @@ describe('criteria', () => {
         const queue = unique();
         const transactionId = 'order "é"';
         await deadLetters(c.queen, queue, [transactionId, 'other']);
-        assert.equal((await c.queen.post('/api/v1/dlq/replay', { queue })).status, 200);
+        assert.equal((await c.queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: false })).status, 200);
         const places = async () => (await search(c.queen, { queue, transactionId })).messages.map((m) => [m.offset, m.replayOf?.transactionId, m.groups[0].state]);
         const expected = [[2, transactionId, 'pending'], [0, undefined, 'completed']];
         assert.deepEqual(await places(), expected);

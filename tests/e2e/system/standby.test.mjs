@@ -208,7 +208,7 @@ const CALLS = {
     'dead-letter-bulk-replay': {
         statement: /dlq_replay_(step|plan)/,
         prepare: deadLetter,
-        send: (queue) => queen.post('/api/v1/dlq/replay', { queue }),
+        send: (queue) => queen.post('/api/v1/dlq/replay', { queue, onlyFailedGroup: false }),
         check: (queue, { id }) => holds(queue, ['b', `dlq:${id}`]),
     },
     'job-cancel': {

@@ -8,6 +8,12 @@
  * @property {import('./side.mjs').Patch[]} [patches] take this one change out of the current build's SQL
  */
 
+const DEAD_IN_G = [
+    { do: 'push', items: [{ queue: 'q', id: 'a' }] },
+    { do: 'pop', queue: 'q', consumerGroup: 'g', subscriptionMode: 'all' },
+    { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'dlq' }], consumerGroup: 'g' },
+];
+
 /** @type {Entry[]} */
 export const ADMITTED = [
     {
@@ -18,5 +24,20 @@ export const ADMITTED = [
             { do: 'showJob', queue: 'q', id: 'a' },
         ],
         patches: [['job_flow_v1', /'after', v_job.after,/, "'after', v_job.after, 'strict', true,"]],
+    },
+    {
+        changelog: 'A bulk replay leaves the dead letters of a removed group',
+        example: [...DEAD_IN_G, { do: 'removeGroup', queue: 'q', consumerGroup: 'g' }, { do: 'replayDead', queue: 'q', keepId: true }],
+        patches: [['dlq_is_stranded_v1', /p_for_group or/, 'not p_for_group and']],
+    },
+    {
+        changelog: 'adds no delivery if a seek has made the message pending again',
+        example: [
+            ...DEAD_IN_G,
+            { do: 'seek', queue: 'q', consumerGroup: 'g', timestamp: '-1.5h' },
+            { do: 'replayDead', queue: 'q', keepId: true },
+            { do: 'depth', queue: 'q' },
+        ],
+        patches: [['dlq_retry_step_v1', /or not queen.dlq_group_will_get_v1/, 'or true or queen.dlq_group_will_get_v1']],
     },
 ];

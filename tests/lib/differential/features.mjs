@@ -23,6 +23,8 @@ const cursor = (a) => ({ queue: a.queue(), consumerGroup: a.group() ?? QUEUE_MOD
 /** @type {Fields} */
 const job = (a) => ({ ...a.message(), ...a.some({ consumerGroup: a.group() }) });
 /** @type {Fields} */
+// The release has other defaults for a bulk replay.
+const BULK_TARGETS = [{ onlyFailedGroup: false }, { onlyFailedGroup: true, keepId: false }, { keepId: true }];
 const replayOptions = (a) => a.some({ onlyFailedGroup: true, keepId: true });
 /** @type {Fields} */
 const timer = (a) => {
@@ -127,7 +129,7 @@ export const FEATURES = {
         options: (a) => (a.chance(0.15) ? { deadLetterQueue: false, dlqAfterMaxRetries: false } : {}),
         steps: [
             (a) => ({ do: a.pick(['listDead', 'listDead', 'purgeDead']), queue: a.queue() }),
-            (a) => ({ do: 'replayDead', queue: a.queue(), ...replayOptions(a) }),
+            (a) => ({ do: 'replayDead', queue: a.queue(), ...a.pick(BULK_TARGETS) }),
             (a) => ({ do: 'replayMessage', message: a.delivered(), ...replayOptions(a) }),
             (a) => ({ do: 'setAside', message: a.message(), consumerGroup: a.group(), ...a.some({ endLease: true }) }),
             (a) => ({ do: 'deleteDead', message: a.delivered() }),

@@ -101,7 +101,7 @@ export async function replayMany(t) {
     const consumerGroup = t.random.pick([...GROUPS, undefined]);
     const letters = t.model.deadLetters.letters.filter(({ cursor, body }) => body && cursor.group === (consumerGroup ?? cursor.group));
     if (letters.length === 0) return false;
-    const { replayed, remaining } = await t.call('POST', '/dlq/replay', { queue: t.queue, consumerGroup });
+    const { replayed, remaining } = await t.call('POST', '/dlq/replay', { queue: t.queue, consumerGroup, onlyFailedGroup: false });
     t.expect(`replay for ${consumerGroup ?? 'all groups'}`, [replayed, remaining], [letters.length, 0]);
     await expectCopies(t, letters);
 }

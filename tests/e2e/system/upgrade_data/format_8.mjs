@@ -26,7 +26,7 @@ export const FORMAT_8 = {
             await open.complete();
             await (await take(queue, ['held'])).complete();
             assertKept(succeeded(await jobs.get('last')), { state: 'held', flow: { key: 'batch', after: 'completed', waitsFor: 'failure' } });
-            succeeded(await jobs.run('dead'));
+            assertKept(succeeded(await jobs.run('dead')), { state: 'held' });
             await (await take(queue, ['dead'])).complete();
             assertKept((await take(queue, ['last'])).messages, [{ data: 'last' }]);
             assertKept(await get('/api/v1/flows/rate'), { held: 1, open: 0 });

@@ -90,7 +90,7 @@ export async function replay(t) {
     const byId = listed.length === 1 && t.random.chance(0.7);
     t.model.replay(byId ? [letter] : letters.filter(({ cursor }) => cursor.group === group));
     const answer = await (byId ? t.request('POST', `/dlq/${listed[0].id}/replay`, { onlyFailedGroup: true })
-        : t.request('POST', '/dlq/replay', { queue: t.queue, consumerGroup: group, onlyFailedGroup: true }));
+        : t.request('POST', '/dlq/replay', { queue: t.queue, consumerGroup: group, keepId: false }));
     t.expect(`replay ${byId ? letterText(letter) : group}`, answer.status, 200);
 }
 
