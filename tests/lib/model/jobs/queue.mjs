@@ -150,7 +150,7 @@ export class JobQueueModel extends QueueModel {
     }
 
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
-    replay(letters) {
+    replay(letters, keepsIds) {
         if (letters.some(({ cursor, message }) => message.offset >= cursor.head)) throw new Unspecified('a replay ahead of its cursor');
         for (const letter of letters) this.keys.refuseTiedReplay(letter);
         for (const cursor of this.cursors.filter(({ ordersReplays }) => ordersReplays)) {
@@ -158,9 +158,10 @@ export class JobQueueModel extends QueueModel {
         }
         for (const letter of [...letters].sort((a, b) => a.message.offset - b.message.offset)) {
             const { cursor: { rows }, message: { offset } } = letter;
-            rows.renamed.add(offset);
-            if (rows.all.get(offset)?.dueAt < Infinity || this.keys.holdsReplay(letter, { id: undefined })) continue;
-            rows.add(offset, { id: undefined, dueAt: this.now, copiedAt: this.now });
+            const row = keepsIds ? {} : { id: undefined };
+            if (!keepsIds) rows.renamed.add(offset);
+            if (rows.all.get(offset)?.dueAt < Infinity || this.keys.holdsReplay(letter, row)) continue;
+            rows.add(offset, { ...row, dueAt: this.now, copiedAt: this.now });
             letter.cursor.settle?.();
         }
         this.deadLetters.letters = this.deadLetters.letters.filter((letter) => !letters.includes(letter));

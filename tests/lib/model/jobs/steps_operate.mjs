@@ -88,9 +88,12 @@ export async function replay(t) {
     if (!letter) return false;
     const { group } = letter.cursor, listed = (await listLetters(t)).filter((one) => listedText(one) === letterText(letter));
     const byId = listed.length === 1 && t.random.chance(0.7);
-    t.model.replay(byId ? [letter] : letters.filter(({ cursor }) => cursor.group === group));
+    const chosen = byId ? [letter] : letters.filter(({ cursor }) => cursor.group === group);
+    // The model does not follow the id of a dead copy.
+    const keepsIds = !byId && chosen.every(({ cursor, message }) => !cursor.rows.renamed.has(message.offset));
+    t.model.replay(chosen, keepsIds);
     const answer = await (byId ? t.request('POST', `/dlq/${listed[0].id}/replay`, { onlyFailedGroup: true })
-        : t.request('POST', '/dlq/replay', { queue: t.queue, consumerGroup: group, keepId: false }));
+        : t.request('POST', '/dlq/replay', { queue: t.queue, consumerGroup: group, ...!keepsIds && { keepId: false } }));
     t.expect(`replay ${byId ? letterText(letter) : group}`, answer.status, 200);
 }
 
