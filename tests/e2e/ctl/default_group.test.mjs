@@ -26,7 +26,7 @@ describe('the default group in queenctl', () => {
         await makeDue(c.instance, queue, 1);
         await untilSchedule(c.queen, queue, 's', ({ skipped }) => skipped === 1);
         await assertPlain(`schedule show ${queue} s`);
-        for (const command of ['why', 'lag', 'dlq list', 'dlq replay --dry-run', 'search --transaction-id dead', 'pause --default-group', 'why', 'resume']) {
+        for (const command of ['why', 'lag', 'dlq list', 'dlq replay --all-groups --dry-run', 'search --transaction-id dead', 'pause --default-group', 'why', 'resume']) {
             await assertPlain(`${command} ${queue}`);
         }
         await c.queen.pop(queue, { consumerGroup: 'audit' });

@@ -35,7 +35,7 @@ describe('as the manual says,', { concurrency: true }, () => {
 
     for (const [page, pattern] of /** @type {const} */ ([
         ['docs/jobs.md', /After a fix, `queenctl (.+?)`/],
-        ['docs/tools.md', /queenctl (dlq replay orders) --cause 'card declined'\n/],
+        ['docs/tools.md', /queenctl (dlq replay orders)/],
     ])) {
         it(`a replay in ${page} spares a group that has completed the job`, async () => {
             const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];

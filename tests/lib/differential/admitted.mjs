@@ -36,7 +36,7 @@ export const ADMITTED = [
             ...DEAD_IN_G,
             { do: 'seek', queue: 'q', consumerGroup: 'g', timestamp: '-1.5h' },
             { do: 'replayDead', queue: 'q', keepId: true },
-            { do: 'depth', queue: 'q' },
+            { do: 'pop', queue: 'q', consumerGroup: 'g' },
         ],
         patches: [['dlq_retry_step_v1', /or not queen.dlq_group_will_get_v1/, 'or true or queen.dlq_group_will_get_v1']],
     },
