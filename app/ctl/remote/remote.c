@@ -102,7 +102,11 @@ static const struct remote {
     {"dlq",
      "replay",
      command_dlq_replay,
-     {1, 1, LETTERS | CHANGE | OPT(LIMIT), 0, {OPT(ONLY_FAILED_GROUP), OPT(CAUSE), OPT(ALL_GROUPS)}}},
+     {1,
+      1,
+      LETTERS | CHANGE | OPT(LIMIT),
+      0,
+      {OPT(ONLY_FAILED_GROUP), OPT(CAUSE), OPT(ALL_GROUPS)}}},
     {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0, {OPT(CAUSE)}}},
     {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON), CURSOR, {OPT(END_LEASE)}}},
 };
