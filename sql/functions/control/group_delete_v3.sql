@@ -20,7 +20,8 @@
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
 --             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
--- Locks, in order: its label_subscriptions FOR UPDATE ascending by key;
+-- Locks, in order: its label_subscriptions FOR UPDATE ascending by key; those of
+--             flow_jobs_lock_v1;
 --             the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by
 --             id; its listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
 create or replace function queen.group_delete_v3(
@@ -62,7 +63,19 @@ begin
         get diagnostics subscriptions = row_count;
     end if;
 
-    -- 2. Lock its queues, its rows of log_groups, and the cursors on its work lists.
+    -- 2. Lock its cancelled replays, its queues, its rows of log_groups, and the cursors on its
+    --    work lists.
+    perform queen.flow_jobs_lock_v1(
+        array(
+            select replay.message_id
+            from queen.queues
+            cross join lateral queen.log_group_v1(queues.id, p_group) as log_group
+            join queen.flow_jobs replay
+                on replay.replayed_for = log_group.id and replay.partition_id is null
+            where (p_queue is null or queues.name = p_queue)
+              and queen.scope_has_v1(queues.name)
+              and replay.ended_at is not null
+        ));
     v_queues := array(
         select queues.id
         from queen.queues

@@ -4,7 +4,8 @@
 --             replay stands for it. The caller then settles it by the remaining groups.
 --             A replay whose timer is locked is left to timers_reopen_v1.
 -- Tables:     flow_jobs (update, delete), log_timers, cancelled_timers (delete)
--- Locks:      log_timers, flow_jobs and cancelled_timers, all SKIP LOCKED
+-- Locks:      log_timers, flow_jobs and cancelled_timers, all SKIP LOCKED; the caller holds the
+--             cancelled replays
 create or replace function queen.flow_replays_delete_v1(p_group queen.log_groups)
 returns void
 language plpgsql
