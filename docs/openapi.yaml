@@ -106,8 +106,8 @@ info:
 
     | Condition | Routes | Obeyed |
     |---|---|---|
-    | `expectedOffset`, `expectedPartitionId` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
-    | `expectedOffset`, `expectedPartitionId` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
+    | `expectedOffset`, `expectedPartitionId`, `previousTs` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
+    | `expectedOffset`, `expectedPartitionId`, `previousTs` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
     | `status` | Acks, transaction, ephemeral ack, stream cycle | `failed`, `retry` and `dlq`, by each ack without a status. A word for success restricts nothing. |
     | `where`, `filter` | Pops, the `next` of an ack, and `configure` of a reading queue | Never. A fetch only warns, and so does `configure` of other queues. |
     | `requiredLeases` | Transaction | Beside `operations` |
@@ -1015,7 +1015,8 @@ paths:
         | 400, 413 | The request is malformed or too large. |
         | 403 | It uses something that is not allowed or is switched off. |
         | 409 `offset_conflict` | Rolled back, because a push or link is not at its `expectedOffset`, or because only some of the partitions with one are repeats. |
-        | 409 `partition_replaced` | Rolled back, because the partition of a push or link does not have its `expectedPartitionId`. |
+        | 409 `partition_replaced` | Rolled back, because the partition of a push or link does not have its `partitionId`. |
+        | 409 `history_changed` | Rolled back, because the record before a push or link does not have its `previousTs`. |
         | 503 `timeout` | PostgreSQL is unreachable, and nothing was done. |
         | 503 `outcome_unknown` | It may have committed. |
 
@@ -1096,6 +1097,8 @@ paths:
                           flow: {$ref: '#/components/schemas/Flow'}
                           expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
                           expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+                          partitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+                          previousTs: {$ref: '#/components/schemas/PreviousTs'}
                           delaySeconds: {$ref: '#/components/schemas/DelaySeconds'}
                           deliverAt: {$ref: '#/components/schemas/DeliverAt'}
                           type: {type: string, enum: [push]}
@@ -1118,6 +1121,8 @@ paths:
                           headers: {$ref: '#/components/schemas/Headers', description: Replace the source's headers of the same name.}
                           expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
                           expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+                          partitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+                          previousTs: {$ref: '#/components/schemas/PreviousTs'}
                       - type: object
                         required: [type, transactionId, partitionId]
                         properties:
@@ -1178,6 +1183,8 @@ paths:
                         transactionId: {type: string}
                         queueName: {type: string}
                         offset: {$ref: '#/components/schemas/PushedOffset'}
+                        ts: {type: string, format: date-time, description: 'With a condition: the previousTs of the next append.'}
+                        partitionId: {type: string, format: uuid, description: With a condition.}
                         duplicate: {type: boolean}
                         flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item.'}
                         error: {type: [string, 'null']}
@@ -4513,7 +4520,7 @@ paths:
       description: |
         Each entry of the answer is one page. While it has `hasMore`, fetch again at its `nextOffset`.
         A message that is damaged or cannot be decrypted gives 500.
-        Offsets start again at 0 if a partition is cleaned up or deleted, and then created again. So store the `partitionId` with your offset, and send both.
+        Offsets start again at 0 after a partition is erased or its queue is deleted. So store the `partitionId` with your offset, and send both.
         The offsets of `Default` continue across a queue's first change of `leaseScope`. After a further change, reads by offset see the messages of the current setting.
       tags: [Reads without a lease]
       x-access: read
@@ -6413,7 +6420,7 @@ components:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     OffsetConflict:
-      description: An item would not be stored at its expectedOffset, or in the partition with its expectedPartitionId. Nothing was stored.
+      description: An item would not be stored at its expectedOffset, in the partition with its partitionId, or behind a record with its previousTs. Nothing was stored.
       headers:
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
       content:
@@ -6423,13 +6430,14 @@ components:
             required: [error, code, queue, partition, expectedOffset]
             properties:
               error: {type: string}
-              code: {type: string, enum: [offset_conflict, partition_replaced]}
+              code: {type: string, enum: [offset_conflict, partition_replaced, history_changed]}
               index: {type: integer, description: The item of a push.}
               failedIndex: {type: integer, description: The operation of a transaction.}
               queue: {type: string}
               partition: {type: string}
               expectedOffset: {type: integer}
               expectedPartitionId: {type: string, format: uuid, description: With partition_replaced.}
+              previousTs: {type: string, format: date-time, description: With history_changed.}
               nextOffset: {type: integer, description: 'With offset_conflict: the offset that the partition''s next message gets.'}
             additionalProperties: true
     PreconditionFailed:
@@ -6559,6 +6567,10 @@ components:
       anyOf: [{type: string, format: uuid}, {type: 'null'}]
       description: >-
         The partitionId of a fetch or pop. It needs an expectedOffset in the same item. If the partition has another id or does not exist, the request gets 409 partition_replaced.
+    PreviousTs:
+      anyOf: [{type: string, format: date-time}, {type: 'null'}]
+      description: >-
+        The ts of the record before expectedOffset, which must be above 0. Only the first item of a partition takes it. If the log has another record there, or none, the request gets 409 history_changed.
     PushedOffset: {type: integer, description: 'The offset of the message, or of the original of a duplicate. It is absent while that message has not reached the log.'}
     PushItem:
       type: object
@@ -6572,6 +6584,8 @@ components:
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
         expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+        partitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+        previousTs: {$ref: '#/components/schemas/PreviousTs'}
         queue: {$ref: '#/components/schemas/Name'}
         payload: {}
         partition: {$ref: '#/components/schemas/Name', description: The default is Default.}
@@ -6597,6 +6611,8 @@ components:
         deliverAt: {$ref: '#/components/schemas/DeliverAt'}
         expectedOffset: {$ref: '#/components/schemas/ExpectedOffset'}
         expectedPartitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+        partitionId: {$ref: '#/components/schemas/ExpectedPartitionId'}
+        previousTs: {$ref: '#/components/schemas/PreviousTs'}
     SinkItem:
       type: object
       required: [queue]
@@ -6632,6 +6648,8 @@ components:
         status: {type: string, enum: [queued, duplicate, buffered, failed]}
         flow: {$ref: '#/components/schemas/Flow', description: 'The flow of the item.'}
         offset: {$ref: '#/components/schemas/PushedOffset'}
+        ts: {type: string, format: date-time, description: 'With a condition: the previousTs of the next append.'}
+        partitionId: {type: string, format: uuid, description: With a condition.}
         error: {type: string}
     Message:
       type: object

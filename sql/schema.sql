@@ -120,11 +120,11 @@ create table queen.log_partitions (
     epoch bigint not null default 0,         -- of the newest segment
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
     spared_until bigint,                     -- the offset whose push ends its row in log_spared; NULL = it never had one
-    was_truncated boolean,                   -- true or NULL; the cleanup keeps such a partition, so its offsets go on
     last_deleted_at timestamptz,             -- created_at of the message before log_start; NULL = none, or 1.1.0 or older deleted it
+    resumed_offset bigint,                   -- where it went on after the cleanup; the figures count its pushes from there
     primary key (id, generation)
 );
-create index log_partitions_droppable on log_partitions (last_write_at) where oldest_live_at is null and was_truncated is null;
+create index log_partitions_idle on log_partitions (last_write_at) where oldest_live_at is null;
 create index log_partitions_last_write on log_partitions (last_write_at) where queue_id <> '00000000-0000-0000-0000-000000000000';
 create index log_partitions_queue_write on log_partitions (queue_id, last_write_at);
 create trigger log_partition_changed after update on log_partitions for each row when (old.dormant or old.log_start is distinct from new.log_start or old.oldest_live_at is distinct from new.oldest_live_at or old.oldest_txn_at is distinct from new.oldest_txn_at or old.last_offset < old.spared_until and new.last_offset >= old.spared_until) execute function log_partition_changed_v1();
@@ -160,6 +160,16 @@ create index log_catalog_oldest_live on log_catalog (queue_id, oldest_live_at) w
 create index log_catalog_oldest_txn on log_catalog (queue_id, oldest_txn_at) where oldest_txn_at is not null;
 create index log_catalog_walk on log_catalog (queue_id, id) where id <> '00000000-0000-0000-0000-000000000000';
 
+-- What the cleanup leaves of a partition, so that its id and offsets go on. The next push to its name takes the row.
+create table queen.retired_partitions (
+    queue_id uuid not null,
+    digest bytea not null,                 -- of its name (retired_digest_v1)
+    id uuid not null,
+    next_offset bigint not null,
+    last_created_at timestamptz not null,  -- as in log_partitions
+    primary key (queue_id, digest)
+);
+
 -- A partition that retention does not visit, because retentionKeepLast spares its oldest segment (functions/retention/README.md).
 create table queen.log_spared (
     partition_id uuid not null,
@@ -194,6 +204,7 @@ create table queen.log_spans (
     bytes bigint not null,
     primary key (queue_id, partition_id, end_offset)
 );
+create index log_spans_bytes on log_spans (queue_id, bytes);
 
 -- A partition of such a queue that has lost messages, or whose count is unfinished. Rows may repeat.
 create table queen.log_recounts (
@@ -1557,7 +1568,9 @@ create type queen.pushes_part as (
     expected_offsets bigint[],  -- where each segment must begin; NULL = anywhere
     expected_ids uuid[],        -- the id that its partition must have; NULL = any
     key_digests bytea[],        -- with key_ids: the unique keys that made items duplicates, and the jobs that must still wait under them
-    key_ids uuid[]
+    key_ids uuid[],
+    previous_offsets bigint[],  -- this and the next: the last record that each segment's writer has read
+    previous_ts timestamptz[]
 );
 
 -- A transaction's acks and leases.

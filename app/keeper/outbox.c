@@ -38,8 +38,8 @@ struct outbox {
 
 PG_STATEMENT(
     read_statement, "outbox_read",
-    "select id, message_id, queue, partition, transaction_id, payload, dedups, spread, delayed"
-    " from queen.outbox_read_v1($1, $2)",
+    "select id, message_id, queue, partition, transaction_id, payload, dedups, spread, delayed,"
+    " byte_limit from queen.outbox_read_v1($1, $2)",
     PG_INT4, PG_INT4);
 enum {
     ROW_ID,
@@ -50,7 +50,8 @@ enum {
     ROW_PAYLOAD,
     ROW_DEDUPS,
     ROW_SPREAD,
-    ROW_DELAYED
+    ROW_DELAYED,
+    ROW_BYTE_LIMIT
 };
 
 PG_STATEMENT(move_statement, "outbox_store",
@@ -107,6 +108,7 @@ static bool outbox_gather(struct outbox *o, const PGresult *r)
                 return false; /* its timer would be set before the row that it repeats is stored */
             outbox_add_delayed(o, id, &record);
         } else if (spool_batch_add(&o->batch, &record)) {
+            spool_batch_limit(&o->batch, &record, pg_get_int8(r, row, ROW_BYTE_LIMIT));
             buf_put(&o->marks, &mark, sizeof mark);
             buf_put(&o->ids, &id, sizeof id);
             buf_put(&o->partitions, &record.partition, sizeof record.partition);

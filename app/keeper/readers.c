@@ -30,6 +30,7 @@ struct place {
     int64_t group_id;
     int64_t reached; /* in its work list, by the last claim */
     int32_t budget;  /* messages of the next claim */
+    int64_t byte_limit;
     uint64_t moved_ms, rests_until_ms;
 };
 
@@ -52,8 +53,8 @@ struct readers {
 };
 
 PG_STATEMENT(due_statement, "readers_due",
-             "select group_id, source, is_due from queen.readers_due_v1()");
-enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE };
+             "select group_id, source, is_due, byte_limit from queen.readers_due_v1()");
+enum { DUE_GROUP_ID, DUE_SOURCE, DUE_IS_DUE, DUE_BYTE_LIMIT };
 
 PG_STATEMENT(claim_statement, "reader_claim",
              "select " READER_CLAIM_COLUMNS
@@ -124,6 +125,8 @@ static void commit_build(struct pg_job *job, struct pg_params *params)
     struct reader_batch *batch = &readers->batch;
     struct uuid request_id = uuid_v7();
     readers->segment_count = reader_batch_view(batch);
+    for (size_t i = 0; i < readers->segment_count; i++)
+        batch->copies.views[i].byte_limit = readers->place->byte_limit;
     store_bind(readers->keeper->store, batch->copies.views, readers->segment_count, &request_id,
                false, params);
     put_claim(readers, params);
@@ -281,6 +284,7 @@ static void readers_list_places(struct readers *readers, const PGresult *r)
         for (; old < readers->place_count && readers->places[old].group_id <= place.group_id; old++)
             if (readers->places[old].group_id == place.group_id)
                 place = readers->places[old];
+        place.byte_limit = pg_get_int8(r, row, DUE_BYTE_LIMIT);
         places[count++] = place;
     }
     free(readers->places);

@@ -52,9 +52,10 @@ struct spool {
 };
 
 PG_STATEMENT(check_statement, "spool_check",
-             "select needs_key, spread, dedups, is_ordered from queen.spool_queues_v1($1)",
+             "select needs_key, spread, dedups, is_ordered, byte_limit"
+             " from queen.spool_queues_v1($1)",
              PG_TEXT_ARRAY);
-enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS, CHECK_IS_ORDERED };
+enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS, CHECK_IS_ORDERED, CHECK_BYTE_LIMIT };
 
 PG_STATEMENT(store_statement, "spool_store",
              "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
@@ -300,6 +301,7 @@ static void check_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     for (int row = 0; row < PQntuples(outcome->result); row++) {
         struct batch_segment *s = spool->batch.segments[row];
+        s->byte_limit = pg_get_int8(outcome->result, row, CHECK_BYTE_LIMIT);
         if (pg_get_bool(outcome->result, row, CHECK_NEEDS_KEY) && !s->settled &&
             !spool_batch_seal(&spool->batch, s, spool->keeper->cipher) &&
             !segment_save(spool, s, "it is encrypted, and this host has no QUEEN_ENCRYPTION_KEY"))

@@ -110,6 +110,12 @@ void spool_batch_append(struct spool_batch *b, const struct spool_record *r)
     segment_add_record(b, segment_of(b, r), r, txn_hash_of(r->transaction_id));
 }
 
+void spool_batch_limit(struct spool_batch *b, const struct spool_record *r, int64_t bytes)
+{
+    if (bytes > 0)
+        segment_of(b, r)->byte_limit = bytes;
+}
+
 /* A segment holds an id once. So a repeat that is no duplicate stays where it is. */
 void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t spread, bool dedups,
                         bool is_ordered)
@@ -162,7 +168,8 @@ void spool_batch_view(struct spool_batch *b, struct batch_segment *const *segmen
                                              .partition = segments[i]->partition,
                                              .list = segments[i]->items,
                                              .count = segments[i]->count,
-                                             .message = item_message};
+                                             .message = item_message,
+                                             .byte_limit = segments[i]->byte_limit};
 }
 
 bool spool_batch_seal(struct spool_batch *b, struct batch_segment *s, struct cipher *cipher)

@@ -19,6 +19,7 @@ struct batch_segment {
     struct slice queue, partition; /* in the batch's arena */
     struct batch_item *items;      /* without those that were found to be duplicates */
     size_t count, cap;
+    int64_t byte_limit; /* as in struct store_segment */
     bool settled;
     bool refused; /* in this round, for a reason that may be PostgreSQL's own */
 };
@@ -44,6 +45,9 @@ void spool_batch_clear(struct spool_batch *b);
 
 /* Adds a copy even if its transaction id repeats, for a queue without a dedup window. */
 void spool_batch_append(struct spool_batch *b, const struct spool_record *record);
+
+/* Sets the byte_limit of the segment that has this record. */
+void spool_batch_limit(struct spool_batch *b, const struct spool_record *record, int64_t bytes);
 
 /* Moves the items of a segment for Default to the segments of their partitions, which it adds to
  * the batch if need be. No segment may have been sent. dedups: the queue has a dedup window.

@@ -5,6 +5,7 @@
 #include "wire/zstd_frame.h"
 
 #include <endian.h>
+#include <limits.h>
 #include <stdlib.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -36,6 +37,8 @@ struct segment_packer {
     uint32_t frame_count; /* in `frames` */
     bool encrypted;       /* one of them is */
     size_t packed;        /* bytes of frames in the pieces of the unfinished blob */
+    size_t piece_count;   /* of that blob */
+    size_t piece_limit;   /* of segment_limit_pieces() */
 };
 
 struct segment_packer *segment_packer_new(int zstd_level)
@@ -115,27 +118,80 @@ void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out
     out->n += n;
 }
 
-static void segment_pack_piece(struct segment_packer *p)
+/* Frames that follow each other. */
+struct piece {
+    struct slice frames;
+    uint32_t count;
+    bool encrypted; /* one of them is */
+};
+
+/* Takes the next `count` frames. */
+static struct piece piece_take(struct segment_iter *it, uint32_t count)
 {
-    uint32_t sizes[] = {htobe32(p->frame_count), 0};
+    struct piece piece = {.frames.p = it->frames.p + it->at};
+    size_t start = it->at;
+    struct frame frame;
+    for (; piece.count < count && segment_next(it, &frame); piece.count++)
+        piece.encrypted = piece.encrypted || cipher_is_envelope(frame.payload);
+    piece.frames.n = it->at - start;
+    return piece;
+}
+
+/* False, and nothing is appended, if the piece has several frames and exceeds the limit. */
+static bool piece_pack(struct segment_packer *p, struct piece piece)
+{
+    uint32_t sizes[] = {htobe32(piece.count), 0};
     buf_put(&p->blob, piece_magic, sizeof piece_magic);
     buf_put(&p->blob, sizes, sizeof sizes);
     size_t start = p->blob.n;
-    segment_pack(p, buf_slice(&p->frames), &p->blob);
-    if (p->encrypted)
+    segment_pack(p, piece.frames, &p->blob);
+    if (piece.encrypted)
         buf_put(&p->blob, encrypted_mark, sizeof encrypted_mark);
+    if (p->piece_limit > 0 && piece.count > 1 && p->blob.n - start > p->piece_limit) {
+        p->blob.n = start - PIECE_HEADER_BYTES;
+        return false;
+    }
     sizes[1] = htobe32((uint32_t)(p->blob.n - start));
     memcpy(p->blob.p + start - sizeof sizes, sizes, sizeof sizes);
-    p->packed += p->frames.n;
+    p->packed += piece.frames.n;
+    p->piece_count++;
+    return true;
+}
+
+/* Packs the frames that were appended, as one piece if the limit allows. */
+static void segment_pack_frames(struct segment_packer *p)
+{
+    struct piece waiting[CHAR_BIT * sizeof p->frame_count + 1]; /* one for each halving */
+    size_t depth = 0;
+    waiting[depth++] = (struct piece){buf_slice(&p->frames), p->frame_count, p->encrypted};
+    while (depth > 0) {
+        struct piece piece = waiting[--depth];
+        if (piece_pack(p, piece))
+            continue;
+        struct segment_iter it = {.frames = piece.frames};
+        struct piece first = piece_take(&it, piece.count / 2);
+        waiting[depth++] = piece_take(&it, piece.count - first.count);
+        waiting[depth++] = first;
+    }
     p->frame_count = 0;
     p->encrypted = false;
     buf_clear(&p->frames);
 }
 
+void segment_limit_pieces(struct segment_packer *p, size_t bytes)
+{
+    p->piece_limit = bytes;
+}
+
+size_t segment_bytes_bound(size_t frame_bytes)
+{
+    return ZSTD_compressBound(frame_bytes) + sizeof encrypted_mark;
+}
+
 void segment_append(struct segment_packer *p, const struct frame *frame)
 {
     if (p->frames.n >= SEGMENT_PIECE_BYTES)
-        segment_pack_piece(p);
+        segment_pack_frames(p);
     frame_append(&p->frames, frame);
     p->frame_count++;
     p->encrypted = p->encrypted || cipher_is_envelope(frame->payload);
@@ -143,11 +199,11 @@ void segment_append(struct segment_packer *p, const struct frame *frame)
 
 struct slice segment_finish(struct segment_packer *p)
 {
-    size_t unused = p->packed == 0 ? PIECE_HEADER_BYTES : 0; /* a single piece needs no header */
-    segment_pack_piece(p);
+    segment_pack_frames(p);
+    size_t unused = p->piece_count == 1 ? PIECE_HEADER_BYTES : 0; /* it needs no header */
     struct slice blob = {p->blob.p + unused, p->blob.n - unused};
     buf_clear(&p->blob);
-    p->packed = 0;
+    p->packed = p->piece_count = p->piece_limit = 0;
     return blob;
 }
 

@@ -31,6 +31,13 @@ void segment_pack(struct segment_packer *p, struct slice frames, struct buf *out
 void segment_append(struct segment_packer *p, const struct frame *frame);
 struct slice segment_finish(struct segment_packer *p);
 
+/* Until segment_finish(), a piece of several frames is halved while it has over `bytes` after
+ * compression. 0 = no limit. */
+void segment_limit_pieces(struct segment_packer *p, size_t bytes);
+
+/* The most bytes that a piece takes whose frames have this size. */
+size_t segment_bytes_bound(size_t frame_bytes);
+
 /* One per thread that unpacks. Never NULL. */
 struct segment_unpacker;
 struct segment_unpacker *segment_unpacker_new(void);

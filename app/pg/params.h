@@ -27,7 +27,7 @@ enum pg_oid {
     PG_UUID_ARRAY = 2951,
 };
 
-#define PG_MAX_PARAMS 55
+#define PG_MAX_PARAMS 57
 
 struct pg_params {
     struct buf bytes;

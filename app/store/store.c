@@ -8,7 +8,11 @@ enum {
     STATUS_DUPLICATE = 2,
     STATUS_LIMITED = 3,
     STATUS_CONFLICT = 4,
+    STATUS_HISTORY_CHANGED = 5,
 };
+
+/* Retention deletes whole segments, so one may take only this share of a queue's retentionBytes. */
+enum { PIECES_OF_BYTE_LIMIT = 16 };
 
 static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
               "the news are the last columns");
@@ -30,17 +34,32 @@ static struct slice segment_hashes(struct store store, const struct store_segmen
     return buf_slice(store.hashes);
 }
 
+static void message_append(struct segment_packer *packer, const struct store_message *m)
+{
+    struct frame frame = {
+        .message_id = m->id, .transaction_id = m->transaction_id, .payload = m->payload};
+    segment_append(packer, &frame);
+}
+
+size_t store_message_measure(struct segment_packer *packer, const struct store_message *m)
+{
+    message_append(packer, m);
+    return segment_finish(packer).n;
+}
+
 /* Valid until the next call. */
 static struct slice segment_blob(struct store store, const struct store_segment *s)
 {
     if (s->probe)
         return SLICE_LITERAL("");
-    for (size_t i = 0; i < s->count; i++) {
-        const struct store_message *m = segment_message(s, i);
-        struct frame frame = {
-            .message_id = m->id, .transaction_id = m->transaction_id, .payload = m->payload};
-        segment_append(store.packer, &frame);
+    if (s->count > 1) {
+        int64_t limit =
+            store.byte_limit != NULL ? store.byte_limit(store.limits, s->queue) : s->byte_limit;
+        segment_limit_pieces(store.packer,
+                             (size_t)(limit + PIECES_OF_BYTE_LIMIT - 1) / PIECES_OF_BYTE_LIMIT);
     }
+    for (size_t i = 0; i < s->count; i++)
+        message_append(store.packer, segment_message(s, i));
     return segment_finish(store.packer);
 }
 
@@ -119,7 +138,13 @@ bool store_row_is_limited(const PGresult *r, int row)
 
 bool store_row_is_conflict(const PGresult *r, int row)
 {
-    return pg_get_int4(r, row, STORE_STATUS) == STATUS_CONFLICT;
+    return pg_get_int4(r, row, STORE_STATUS) == STATUS_CONFLICT ||
+           store_row_history_changed(r, row);
+}
+
+bool store_row_history_changed(const PGresult *r, int row)
+{
+    return pg_get_int4(r, row, STORE_STATUS) == STATUS_HISTORY_CHANGED;
 }
 
 void store_note(struct store store, const struct store_segment *segment, struct dedup_news news)

@@ -21,6 +21,9 @@ struct store {
     struct segment_packer *packer;
     struct buf *hashes;              /* scratch */
     struct dedup_suspects *suspects; /* scratch */
+    /* Looks up a queue's retentionBytes in `limits`. NULL: each segment states its byte_limit. */
+    int64_t (*byte_limit)(const void *limits, struct slice queue);
+    const void *limits;
 };
 
 /* The slices are borrowed. */
@@ -39,6 +42,7 @@ struct store_segment {
     size_t count;
     /* Returns message `i` of the list. NULL: the list is an array of struct store_message. */
     const struct store_message *(*message)(const void *list, size_t i);
+    int64_t byte_limit;       /* the retentionBytes of its queue; 0 = none */
     bool probe;               /* of delayed items: SQL looks for their ids, and stores nothing */
     struct dedup_vouch vouch; /* that SQL was given; store_bind() sets it */
 };
@@ -48,6 +52,9 @@ static inline size_t store_message_bytes(const struct store_message *m)
 {
     return sizeof(uint32_t) + FRAME_MIN_BODY + m->transaction_id.n + m->payload.n;
 }
+
+/* Bytes of the message as a segment of its own. It compresses the message. */
+size_t store_message_measure(struct segment_packer *packer, const struct store_message *m);
 
 /* Parameters. Each of the three sets begins with the one before it. A statement binds one set
  * first and its own parameters after it. Its _ARGS name the arguments of the SQL function. */
@@ -124,8 +131,11 @@ size_t store_row_duplicates(const PGresult *r, int row);
 bool store_row_is_limited(const PGresult *r, int row);
 
 /* With p_expected: nothing was stored, because the segment would have begun at STORE_BASE, or
- * in the partition STORE_PARTITION_ID. */
+ * in the partition STORE_PARTITION_ID, or because of the next. */
 bool store_row_is_conflict(const PGresult *r, int row);
+
+/* With p_previous_ts: the log has lost the record that the segment's writer has read last. */
+bool store_row_history_changed(const PGresult *r, int row);
 
 /* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that
  * others have appended to the partition since the vouch. */

@@ -37,6 +37,8 @@ static const struct condition {
      "in the first item of each partition that is pushed to"},
     {STRAY_OFFSET, VALUE_OFFSET, REACH_PARTITION, false, "expectedPartitionId",
      " expectedpartitionid ", NULL, "in the first item of each partition that is pushed to"},
+    {STRAY_OFFSET, VALUE_ANY, REACH_PARTITION, false, "previousTs", " previousts ", NULL,
+     "in the first item of each partition that is pushed to"},
     {STRAY_STATUS, VALUE_STATUS, REACH_EACH, true, "status", " status ", NULL, "in each ack"},
     {STRAY_WHERE, VALUE_FILTER, REACH_EACH, true, "where", " where filter filters ", NULL,
      "in a reading queue's options"},

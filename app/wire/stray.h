@@ -19,7 +19,7 @@
 
 /* Bits of a set. stray.c has their names and rules. */
 enum stray_kind {
-    STRAY_OFFSET = 1 << 0, /* expectedOffset and expectedPartitionId */
+    STRAY_OFFSET = 1 << 0, /* expectedOffset, expectedPartitionId and previousTs */
     STRAY_STATUS = 1 << 1, /* of an ack */
     STRAY_WHERE = 1 << 2,
     STRAY_LEASES = 1 << 3, /* requiredLeases */

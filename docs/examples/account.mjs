@@ -9,8 +9,8 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * The balance after all events before nextOffset. A snapshot is a stored State.
- * @typedef {{balance: number, nextOffset: number, partitionId: string | null}} State
+ * The balance after all events before nextOffset, the last of which has the time previousTs. A snapshot is a stored State.
+ * @typedef {{balance: number, nextOffset: number, partitionId: string | null, previousTs: string | null}} State
  */
 
 const { QUEEN_URL = 'http://127.0.0.1:6632', QUEEN_TOKEN } = process.env;
@@ -20,7 +20,7 @@ const PAGE_SIZE = 500;
 const REQUEST_ATTEMPTS = 5;
 const CONFLICT_ATTEMPTS = 20;
 /** @type {State} */
-const NEW_ACCOUNT = { balance: 0, nextOffset: 0, partitionId: null };
+const NEW_ACCOUNT = { balance: 0, nextOffset: 0, partitionId: null, previousTs: null };
 
 /**
  * Repeats the request after 429, 5xx or a lost connection, which is safe for each call of this program.
@@ -49,14 +49,15 @@ async function post(path, body) {
  * Applies the events after a state, page by page.
  * @param {string} account
  * @param {State} state
- * @returns {Promise<State | null>} null if some of those events are deleted
+ * @returns {Promise<State | null>} null if some of those events are deleted, or a restore has lost some of the state's
  */
 async function catchUp(account, state) {
     for (;;) {
-        const entry = { queue: QUEUE, partition: account, offset: state.nextOffset, partitionId: state.partitionId, limit: PAGE_SIZE };
+        const { nextOffset: offset, partitionId, previousTs } = state;
+        const entry = { queue: QUEUE, partition: account, offset, partitionId, previousTs, limit: PAGE_SIZE };
         const [page] = (await post('fetch', { entries: [entry] })).answer.entries;
         if (page.error === 'UNKNOWN_TOPIC_OR_PARTITION') return NEW_ACCOUNT; // the first push creates the queue
-        if (page.error === 'OFFSET_OUT_OF_RANGE') return null;
+        if (page.error === 'OFFSET_OUT_OF_RANGE' || page.error === 'HISTORY_CHANGED') return null;
         if (page.error === 'PARTITION_REPLACED') {
             state = NEW_ACCOUNT; // the account was erased, and its offsets start again
             continue;
@@ -65,7 +66,7 @@ async function catchUp(account, state) {
 
         let { balance } = state;
         for (const { payload } of page.records) balance += payload.cents;
-        state = { balance, nextOffset: page.nextOffset, partitionId: page.partitionId };
+        state = { balance, nextOffset: page.nextOffset, partitionId: page.partitionId, previousTs: page.records.at(-1)?.ts ?? previousTs };
         if (!page.hasMore) return state;
     }
 }
@@ -96,7 +97,7 @@ async function book(account, cents) {
         const { state } = await load(account);
         if (state.balance + cents < 0) throw new Error(`the balance is only ${state.balance}`);
 
-        const condition = { expectedOffset: state.nextOffset, expectedPartitionId: state.partitionId };
+        const condition = { expectedOffset: state.nextOffset, partitionId: state.partitionId, previousTs: state.previousTs };
         const { conflict, answer } = await post('push', { items: [{ queue: QUEUE, partition: account, transactionId, payload: { cents }, ...condition }] });
         if (!conflict) {
             if (!['queued', 'duplicate'].includes(answer[0].status)) throw new Error(`push: ${JSON.stringify(answer)}`);

@@ -33,13 +33,14 @@ class State(TypedDict):
     balance: int
     nextOffset: int
     partitionId: str | None
+    previousTs: str | None  # the time of the last of those events
 
 
 class AccountError(Exception):
     pass
 
 
-NEW_ACCOUNT = State(balance=0, nextOffset=0, partitionId=None)
+NEW_ACCOUNT = State(balance=0, nextOffset=0, partitionId=None, previousTs=None)
 
 
 def send(path: str, body: object) -> tuple[int, str, str]:
@@ -75,16 +76,20 @@ def post(path: str, body: object) -> tuple[bool, Any]:
 
 
 def catch_up(account: str, state: State) -> State | None:
-    """Applies the events after a state, page by page. Returns None if some of those events are deleted."""
+    """Applies the events after a state, page by page.
+
+    Returns None if some of those events are deleted, or a restore has lost some of the state's.
+    """
     while True:
-        place = {"offset": state["nextOffset"], "partitionId": state["partitionId"]}
+        previous_ts = state.get("previousTs")
+        place = {"offset": state["nextOffset"], "partitionId": state["partitionId"], "previousTs": previous_ts}
         entry = {"queue": QUEUE, "partition": account, "limit": PAGE_SIZE, **place}
         _, answer = post("fetch", {"entries": [entry]})
         page = answer["entries"][0]
         error = page.get("error")
         if error == "UNKNOWN_TOPIC_OR_PARTITION":
             return NEW_ACCOUNT  # the first push creates the queue
-        if error == "OFFSET_OUT_OF_RANGE":
+        if error in ("OFFSET_OUT_OF_RANGE", "HISTORY_CHANGED"):
             return None
         if error == "PARTITION_REPLACED":
             state = NEW_ACCOUNT  # the account was erased, and its offsets start again
@@ -93,7 +98,11 @@ def catch_up(account: str, state: State) -> State | None:
             raise AccountError(f"fetch: {error}")
 
         balance = state["balance"] + sum(record["payload"]["cents"] for record in page["records"])
-        state = State(balance=balance, nextOffset=page["nextOffset"], partitionId=page["partitionId"])
+        if page["records"]:
+            previous_ts = page["records"][-1]["ts"]
+        state = State(
+            balance=balance, nextOffset=page["nextOffset"], partitionId=page["partitionId"], previousTs=previous_ts
+        )
         if not page["hasMore"]:
             return state
 
@@ -124,7 +133,11 @@ def book(account: str, cents: int) -> int:
             raise AccountError(f"the balance is only {state['balance']}")
 
         item = {"queue": QUEUE, "partition": account, "transactionId": transaction_id, "payload": {"cents": cents}}
-        condition = {"expectedOffset": state["nextOffset"], "expectedPartitionId": state["partitionId"]}
+        condition = {
+            "expectedOffset": state["nextOffset"],
+            "partitionId": state["partitionId"],
+            "previousTs": state["previousTs"],
+        }
         conflict, answer = post("push", {"items": [{**item, **condition}]})
         if not conflict:
             if answer[0]["status"] not in ("queued", "duplicate"):

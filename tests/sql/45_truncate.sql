@@ -72,26 +72,4 @@ select pg_temp.pop(queue, 'w', 1) from unnest('{short,long}'::text[]) as queue \
 select pg_temp.reads('short', 100), pg_temp.reads('long', 1000) \g /dev/null
 select cmp_ok(pg_temp.reads('long', 1000), '<=', pg_temp.reads('short', 100) + 20, 'a step reads no more in a partition that is ten times as long');
 
-create function pg_temp.cleanup_reads(p_queue text, p_partitions int) returns numeric language plpgsql as $$
-declare
-    c_count constant text := $q$select sum(pg_stat_get_xact_tuples_fetched(indexrelid)) from pg_index where indrelid = 'queen.log_partitions'::regclass$q$;
-    v_before numeric;
-    v_after numeric;
-begin
-    for n in 1 .. p_partitions loop
-        perform pg_temp.push(p_queue, 'p' || n, '{a}');
-        assert (queen.partition_truncate_v1(p_queue, 'p' || n, 1, '{}', '', null, null)).status = 200;
-    end loop;
-    update queen.log_partitions set last_write_at = now() - interval '100 days', created_at = now() - interval '100 days'
-    where queue_id = (select id from queen.queues where name = p_queue);
-    set local enable_seqscan = off;
-    set local enable_bitmapscan = off;
-    execute c_count into v_before;
-    assert queen.log_partitions_cleanup_v1(100, 30) = 0;
-    execute c_count into v_after;
-    return v_after - v_before;
-end $$;
-select pg_temp.cleanup_reads('few', 10) as few \gset
-select is(pg_temp.cleanup_reads('many', 200), :few::numeric, 'the cleanup keeps the partitions that are truncated to their end, and does not read them');
-
 select finish();

@@ -90,7 +90,7 @@ select pg_temp.expire('idle');
 select is(queen.log_partitions_cleanup_v1(10, 30), 1::bigint, 'now it goes');
 select is((select count(*) from queen.log_txns t where not exists (select from queen.log_partitions p where p.id = t.partition_id)),
           0::bigint, 'with its hash rows');
-select is(pg_temp.push('idle', 'p', '{x}'), 'queued 0', 'the name is born anew, from offset 0');
+select matches(pg_temp.push('idle', 'p', '{x}'), '^queued [1-9]', 'its offsets go on');
 select pg_temp.configure('history', '{"profile": "jobs"}'), pg_temp.push('history', '__QUEEN_JOBS__', '{a}'), pg_temp.pop('history', 'w') \gset
 select count(*) from queen.job_ack_v1(pg_temp.pid('history', '__QUEEN_JOBS__'), 'g', 'w', '{0}', null, '{completed}', null, null) \gset
 select queen.queue_clear_v2('history', '', '', null, p_counts => true), queen.log_partitions_cleanup_v1(999, -1) \gset

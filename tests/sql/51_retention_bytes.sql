@@ -26,7 +26,9 @@ select pg_temp.fill('order', 's:iii'), pg_temp.retain() \g /dev/null
 select is(pg_temp.kept('order') || ' ' || pg_temp.counted('order'), 'ee f,g hh iii 10', 'a push into a new partition displaces the oldest');
 select is(sum(messages), 4::numeric, 'the history has what was deleted') from queen.retention_history;
 select pg_temp.fill('order', 'p:longer-than-the-limit'), pg_temp.retain() \g /dev/null
-select is(pg_temp.kept('order'), '', 'a segment that exceeds the limit alone goes too');
+select is(pg_temp.kept('order'), 'ee f,g hh iii longer-than-the-limit', 'a message that exceeds the limit alone displaces nothing');
+select pg_temp.fill('order', 's:jj'), pg_temp.retain() \g /dev/null
+select is(pg_temp.kept('order'), 'f,g hh iii jj', 'it goes once it is the oldest of its partition');
 
 select pg_temp.configure('keep', '{"retentionKeepLast": 1}'), pg_temp.limit_to('keep', 1), pg_temp.retain() \g /dev/null
 select is(pg_temp.kept('keep'), 'ee f,g hh', 'retentionKeepLast wins over the limit');

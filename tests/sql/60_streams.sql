@@ -203,7 +203,7 @@ select is(queen.log_partitions_cleanup_v1(10, 5), 0::bigint, 'a partition with s
 select is(pg_temp.cycle('delete:mine', p_query => pg_temp.qid('other')), 'ok src', 'without');
 select is(queen.log_partitions_cleanup_v1(10, 5), 1::bigint, 'it goes');
 select is((select count(*) from queen.stream_cycles), 0::bigint, 'with its records');
-select is(pg_temp.push('src', 'p', array['a']), 'queued 0', 'anew');
+select matches(pg_temp.push('src', 'p', array['a']), '^queued [1-9]', 'its offsets go on');
 select is(pg_temp.cycle('upsert:x:1'), 'ok src', 'state');
 select is((queen.queue_delete_v2('src', null, null, null, p_force => false)).existed, true, 'deletion of the source');
 select is((select count(*) from queen.stream_state) + (select count(*) from queen.stream_cycles), 0::bigint, 'takes state and records');

@@ -77,6 +77,18 @@ select is(pg_temp.fetch('c'), '0', 'and keeps its partition');
 select is(left(pg_temp.raises($$delete from queen.log_partitions where id = pg_temp.pid('old')$$), 5), '40001',
           'a cleanup of the last release, which does not know the catalog, is repeated');
 
+-- A write that names a partition while the cleanup retires it resumes that partition.
+select pg_temp.on('b', $$select pg_temp.push('retired', 'p', '{a,b}')$$);
+select pg_temp.on('b', $$select queen.queue_clear_v2('retired', 'p', '', null, p_counts => true)::text$$);
+update queen.log_partitions set created_at = now() - interval '9 days', last_write_at = now() - interval '9 days' where id = pg_temp.pid('retired');
+select pg_temp.pid('retired') as retired_id \gset
+select pg_temp.do('b', 'begin'), pg_temp.on('b', 'select queen.log_partitions_cleanup_v1(9, 5)::text');
+select pg_temp.send('c', $$select queen.log_provision_v1('{retired,retired}', '{p,other}')::text$$);
+select is(pg_temp.blocked('c'), true, 'a new partition waits for the cleanup of its name');
+select pg_temp.do('b', 'commit'), pg_temp.fetch('c');
+select is(pg_temp.on('b', $$select pg_temp.push('retired', 'p', '{c}')$$), 'queued 2', 'and its offsets go on');
+select is(pg_temp.pid('retired'), :'retired_id'::uuid, 'under the same id');
+
 -- The floor must not rise above a row that is not committed yet.
 select pg_temp.on('b', $$select (queen.queue_delete_v2(name, null, null, null, p_force => false)).existed::text from queen.queues$$);
 do $$ begin while queen.log_deleted_purge_v1(1000, 1000) > 0 loop end loop; end $$;

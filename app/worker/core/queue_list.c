@@ -25,7 +25,7 @@ struct queue_list {
     int64_t fallback; /* the value of every other queue */
 };
 
-enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LIST_CAPPED, LISTS };
+enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LIST_CAPPED, LIST_BYTE_LIMITED, LISTS };
 
 /* One statement brings all lists. */
 struct list_poll {
@@ -48,12 +48,13 @@ struct queue_lists {
     "select 0, digest, name, max_size from queen.queues_limited_v2($1)"                            \
     " union all select 1, digest, name, 0 from queen." encrypted "($2)"                            \
     " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"                    \
-    " union all select 3, digest, name, 0 from queen.queues_capped_v1($4)"
+    " union all select 3, digest, name, 0 from queen.queues_capped_v1($4)"                         \
+    " union all select 4, digest, name, bytes from queen.queues_byte_limited_v1($5)"
 
 PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8,
-             PG_INT8, PG_INT8);
-PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
              PG_INT8, PG_INT8, PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8, PG_INT8, PG_INT8, PG_INT8);
 
 enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 
@@ -148,6 +149,7 @@ void queue_lists_start(struct worker *w)
     w->limited_queues = &all->lists[LIST_LIMITED];
     w->encrypted_queues = &all->lists[LIST_ENCRYPTED];
     w->spread_queues = &all->lists[LIST_SPREAD];
+    w->byte_limited_queues = &all->lists[LIST_BYTE_LIMITED];
     w->capped_queues = &all->lists[LIST_CAPPED];
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
@@ -185,6 +187,12 @@ static const struct listed_queue *queue_list_find(const struct queue_list *list,
 }
 
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue)
+{
+    const struct listed_queue *entry = queue_list_find(list, queue);
+    return entry != NULL ? entry->value : 0;
+}
+
+int64_t queue_list_byte_limit(const void *list, struct slice queue)
 {
     const struct listed_queue *entry = queue_list_find(list, queue);
     return entry != NULL ? entry->value : 0;

@@ -11,8 +11,8 @@
 
 enum { QUEUE_LIST_TRUST_MS = 1000 };
 
-/* Sets w->limited_queues, w->spread_queues, w->encrypted_queues and w->capped_queues. No call
- * waits for the last of these, so a change reaches it only with the next poll. */
+/* Sets the lists of struct worker. No call waits for w->capped_queues, so a change reaches it only
+ * with the next poll. */
 void queue_lists_start(struct worker *w);
 
 /* Polls now, instead of at the usual time. */
@@ -27,6 +27,9 @@ bool queue_lists_refused(const struct worker *w);
 
 /* The maxSize of a queue (a stored name) in the last answer of w->limited_queues; 0 = none. */
 int64_t queue_list_max_size(const struct queue_list *list, struct slice queue);
+
+/* Its retentionBytes in the last answer of w->byte_limited_queues; 0 = none. */
+int64_t queue_list_byte_limit(const void *list, struct slice queue);
 
 /* The option spread of a queue in the last answer of w->spread_queues; 0 = none. */
 int64_t queue_list_spread(const struct queue_list *list, struct slice queue);

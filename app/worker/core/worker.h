@@ -79,12 +79,13 @@ struct worker {
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
-    struct queue_lists *queue_lists;     /* owns the next three */
-    struct queue_list *limited_queues;   /* maxSize is in effect */
-    struct queue_list *capped_queues;    /* have a maxConcurrency */
-    struct queue_list *spread_queues;    /* spread differs from that of a new queue */
-    struct queue_list *encrypted_queues; /* without a key: those that other hosts encrypt */
-    struct buf sealing;                  /* scratch: the payload being sealed */
+    struct queue_lists *queue_lists;        /* owns the next five */
+    struct queue_list *limited_queues;      /* maxSize is in effect */
+    struct queue_list *byte_limited_queues; /* retentionBytes is in effect */
+    struct queue_list *capped_queues;       /* have a maxConcurrency */
+    struct queue_list *spread_queues;       /* spread differs from that of a new queue */
+    struct queue_list *encrypted_queues;    /* without a key: those that other hosts encrypt */
+    struct buf sealing;                     /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */
     struct storage storage;         /* storage.c */

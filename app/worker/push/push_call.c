@@ -86,6 +86,10 @@ static void on_gate_passed(struct push_gate *gate, enum push_gate_result result)
         push->done(push, PUSH_CALL_KEY_MISSING);
         return;
     }
+    if (push_items_oversized(push->w, push->items, push->count) != NULL) {
+        push->done(push, PUSH_CALL_OVERSIZED);
+        return;
+    }
     push->maintenance = result == GATE_MAINTENANCE;
     push->spools = result != GATE_OPEN;
     if (push->spools && push->group_count > 0 && !push->w->settings.spool)

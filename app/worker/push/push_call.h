@@ -31,6 +31,7 @@ enum push_outcome {
     PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
     PUSH_CALL_DECLINED,     /* it `may_decline`, and the database is away; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
+    PUSH_CALL_OVERSIZED,    /* by push_items_oversized(); nothing is stored */
     PUSH_CALL_NO_QUEUE,     /* it is a task's, and its queue is missing; nothing is stored */
     PUSH_CALL_DELAYS_FAILED, /* see `delays`; items for a queue with maxSize may be stored */
     PUSH_CALL_UNKNOWN,       /* the deadline passed, and some items may be stored */

@@ -1,6 +1,7 @@
 /* Derives, binds and explains the conditions of items. */
 #include "worker/push/push_condition.h"
 
+#include "base/clock.h"
 #include "log/spread.h"
 
 #include <inttypes.h>
@@ -11,6 +12,12 @@ const struct push_item *push_conditions_misplaced(const struct push_item *items,
     for (const struct push_item *item = items; item < items + count; item++) {
         if (!item->stated.applies)
             continue;
+        if (item->stated.previous_us != NULL &&
+            push_item_original(item)->condition.previous_us == NULL) {
+            (void)err_set(err, "previousTs belongs in the first item of its partition, because the "
+                               "others follow new messages");
+            return item;
+        }
         bool is_job = slice_is(item->partition, JOB_PARTITION);
         if (is_job || item->spread) {
             (void)err_set(err, "expectedOffset needs a partition other than Default, because %s",
@@ -36,6 +43,7 @@ static bool group_derive(const struct push_group *group)
         }
         if (item->stated.partition_id != NULL)
             next.partition_id = item->stated.partition_id;
+        next.previous_us = i == 0 ? item->stated.previous_us : NULL;
         item->condition = next;
         any |= pending && next.applies;
         if (pending || (item->logged && item->offset == next.offset))
@@ -75,10 +83,13 @@ bool push_conditions_derive(struct arena *arena, struct push_item *items, size_t
         stated |= item->stated.applies;
         if (!item->stated.applies || item->leader == NULL)
             continue;
-        if (!item->leader->stated.applies)
-            item->leader->stated = item->stated;
-        else if (item->leader->stated.partition_id == NULL)
-            item->leader->stated.partition_id = item->stated.partition_id;
+        struct push_condition *first = &item->leader->stated;
+        if (!first->applies)
+            *first = item->stated;
+        if (first->partition_id == NULL)
+            first->partition_id = item->stated.partition_id;
+        if (first->previous_us == NULL && first->offset == item->stated.offset)
+            first->previous_us = item->stated.previous_us;
     }
     if (!stated)
         return false;
@@ -160,6 +171,30 @@ void push_conditions_bind(const struct push_group *groups, size_t count, struct 
     PG_ARRAY_IF(params, PG_UUID, count, (id = group_partition_id(&groups[i])) != NULL, id);
 }
 
+/* The item that has a previousTs, or NULL. Requests that share a segment have at most one. */
+static const struct push_item *group_marked(const struct push_group *group)
+{
+    for (size_t i = 0; i < group->count; i++)
+        if (group->items[i]->condition.previous_us != NULL)
+            return group->items[i];
+    return NULL;
+}
+
+void push_conditions_bind_previous(const struct push_group *groups, size_t count,
+                                   struct pg_params *params)
+{
+    const struct push_item *item = NULL;
+    PG_ARRAY_IF(params, PG_INT8, count, (item = group_marked(&groups[i])) != NULL,
+                item->condition.offset - 1);
+    PG_ARRAY_IF(params, PG_TIMESTAMPTZ, count, (item = group_marked(&groups[i])) != NULL,
+                *item->condition.previous_us - CLOCK_PG_EPOCH_US);
+}
+
+const struct push_item *push_conflict_outdated(const struct push_conflict *conflict)
+{
+    return conflict->history_changed ? group_marked(conflict->group) : NULL;
+}
+
 const struct push_item *push_conflict_replaced(const struct push_conflict *conflict)
 {
     for (size_t i = 0; i < conflict->group->count; i++) {
@@ -172,7 +207,9 @@ const struct push_item *push_conflict_replaced(const struct push_conflict *confl
 
 const char *push_conflict_code(const struct push_conflict *conflict)
 {
-    return push_conflict_replaced(conflict) != NULL ? "partition_replaced" : "offset_conflict";
+    if (push_conflict_replaced(conflict) != NULL)
+        return "partition_replaced";
+    return push_conflict_outdated(conflict) != NULL ? "history_changed" : "offset_conflict";
 }
 
 /* Returns the group's count if no condition fails. */
@@ -194,6 +231,9 @@ const struct push_item *push_conflict_item(const struct push_conflict *conflict)
     const struct push_item *replaced = push_conflict_replaced(conflict);
     if (replaced != NULL)
         return replaced;
+    const struct push_item *outdated = push_conflict_outdated(conflict);
+    if (outdated != NULL)
+        return outdated;
     size_t place = conflict_place(conflict);
     return place < conflict->group->count ? conflict->group->items[place] : NULL;
 }
@@ -201,8 +241,15 @@ const struct push_item *push_conflict_item(const struct push_conflict *conflict)
 void push_conflict_text(const struct push_conflict *conflict, struct err *text)
 {
     if (push_conflict_replaced(conflict) != NULL) {
-        (void)err_set(text, "the partition does not have this expectedPartitionId, so it was "
+        (void)err_set(text, "the partition does not have the expected id, so it was "
                             "deleted or replaced; nothing was stored");
+        return;
+    }
+    if (push_conflict_outdated(conflict) != NULL) {
+        (void)err_set(
+            text,
+            "the record before expectedOffset does not have this previousTs, as after a restore; "
+            "nothing was stored; discard what you have read, and read the partition again");
         return;
     }
     if (conflict->repeat != NULL) {

@@ -6,10 +6,10 @@
 #include "worker/core/observe.h"
 
 PG_STATEMENT(expected_statement, "push_expected",
-             "select base_offset, blob"
+             "select base_offset, blob, created_at"
              " from queen.log_segments_between_v1($1, array[$2], array[$3])",
              PG_UUID, PG_INT8, PG_INT8);
-enum { EXPECTED_BASE, EXPECTED_BLOB };
+enum { EXPECTED_BASE, EXPECTED_BLOB, EXPECTED_CREATED };
 
 PG_STATEMENT(next_statement, "push_next_offset", "select queen.log_next_offset_v1($1, $2)", PG_TEXT,
              PG_TEXT);
@@ -35,7 +35,7 @@ static void expected_build(struct pg_job *job, struct pg_params *params)
 
 /* Marks the items that the segment holds, and returns whether there are any. */
 static bool segment_mark_repeats(struct worker *w, const struct push_conflict *conflict,
-                                 int64_t base, struct slice blob)
+                                 int64_t base, struct slice blob, int64_t created_us)
 {
     const struct push_group *group = conflict->group;
     int64_t first = expected_base(group), end = first + (int64_t)group->count;
@@ -55,6 +55,7 @@ static bool segment_mark_repeats(struct worker *w, const struct push_conflict *c
         item->status = PUSH_DUPLICATE;
         item->message.id = frame.message_id;
         push_item_locate(item, offset);
+        item->stamp = (struct push_stamp){conflict->partition_id, created_us};
         any = true;
     }
     return any;
@@ -73,9 +74,9 @@ static void expected_done(struct pg_job *job, const struct pg_outcome *outcome)
     }
     bool repeats = false;
     for (int row = 0; row < PQntuples(r); row++)
-        repeats |= segment_mark_repeats(check->w, &check->conflicts[check->at],
-                                        pg_get_int8(r, row, EXPECTED_BASE),
-                                        pg_get_bytes(r, row, EXPECTED_BLOB));
+        repeats |= segment_mark_repeats(
+            check->w, &check->conflicts[check->at], pg_get_int8(r, row, EXPECTED_BASE),
+            pg_get_bytes(r, row, EXPECTED_BLOB), pg_get_time_us(r, row, EXPECTED_CREATED));
     if (!repeats)
         check->done(check, CONFLICT_STANDS);
     else if (++check->at == check->count)
@@ -113,6 +114,7 @@ static void check_next(struct push_conflict_check *check)
         conflict->repeat = push_group_barred_by(conflict->group);
         pg_call_run(&check->pg, &next_statement, next_build, next_done);
     } else if (push_conflict_replaced(conflict) != NULL ||
+               push_conflict_outdated(conflict) != NULL ||
                expected_base(conflict->group) >= conflict->next) {
         check->done(check, CONFLICT_STANDS);
     } else {

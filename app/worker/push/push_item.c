@@ -3,6 +3,7 @@
 
 #include "log/spread.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/size_guard.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 
@@ -57,6 +58,16 @@ const struct push_item *push_items_keyless(const struct worker *w, const struct 
 {
     for (size_t i = 0; i < count; i++)
         if (key_guard_objects(w, r, items[i].queue, items[i].message.payload))
+            return &items[i];
+    return NULL;
+}
+
+const struct push_item *push_items_oversized(const struct worker *w, const struct push_item *items,
+                                             size_t count)
+{
+    struct err err;
+    for (size_t i = 0; i < count; i++)
+        if (!size_guard_allows(w, items[i].queue, &items[i].message, &err))
             return &items[i];
     return NULL;
 }

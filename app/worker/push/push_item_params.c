@@ -86,29 +86,52 @@ static int item_delay(const struct worker *w, struct arena *arena, struct json_v
 static const int64_t MAX_EXPECTED_OFFSET = (INT64_C(1) << 53) - 1;
 
 static bool condition_read_partition_id(struct arena *arena, struct json_value value,
-                                        struct push_condition *stated, struct err *err)
+                                        const char *name, struct push_condition *stated,
+                                        struct err *err)
 {
     if (!json_present(value))
         return true;
+    if (!stated->applies)
+        return err_set(err, "%s needs an expectedOffset in the same item", name);
     struct uuid *id = arena_alloc(arena, sizeof *id);
     if (value.type != JSON_STRING || !uuid_read(json_prose(value, arena), id))
-        return err_set(err, "expectedPartitionId must be a UUID, as a fetch or pop gives it");
+        return err_set(err, "%s must be a UUID, as a fetch or pop gives it", name);
+    if (stated->partition_id != NULL && !uuid_equal(id, stated->partition_id))
+        return err_set(err, "partitionId and expectedPartitionId differ; send only one");
     stated->partition_id = id;
     return true;
 }
 
-bool push_condition_read(struct arena *arena, struct json_value expected_offset,
-                         struct json_value expected_id, struct push_item *item, struct err *err)
+static bool condition_read_previous(struct arena *arena, struct json_value value,
+                                    struct push_condition *stated, struct err *err)
 {
-    if (!json_present(expected_offset))
-        return !json_present(expected_id) ||
-               err_set(err, "expectedPartitionId needs an expectedOffset in the same item");
-    item->stated.applies = true;
-    if (!json_field_range(expected_offset, "expectedOffset", 0, MAX_EXPECTED_OFFSET,
-                          &item->stated.offset, err) ||
-        !condition_read_partition_id(arena, expected_id, &item->stated, err))
+    if (!json_present(value))
+        return true;
+    if (!stated->applies)
+        return err_set(err, "previousTs needs an expectedOffset in the same item");
+    if (stated->offset == 0)
+        return err_set(err, "previousTs has no record before offset 0 to check; leave it out");
+    struct slice text = {0};
+    int64_t *previous_us = arena_alloc(arena, sizeof *previous_us);
+    stated->previous_us = previous_us;
+    return json_field_text(value, "previousTs", arena, &text, err) &&
+           timestamp_parse(text, "previousTs", previous_us, err);
+}
+
+bool push_condition_read(struct arena *arena, const struct push_condition_members *members,
+                         struct push_item *item, struct err *err)
+{
+    struct push_condition *stated = &item->stated;
+    stated->applies = json_present(members->expected_offset);
+    if (stated->applies && !json_field_range(members->expected_offset, "expectedOffset", 0,
+                                             MAX_EXPECTED_OFFSET, &stated->offset, err))
         return false;
-    return item->timer == NULL ||
+    if (!condition_read_partition_id(arena, members->expected_id, "expectedPartitionId", stated,
+                                     err) ||
+        !condition_read_partition_id(arena, members->partition_id, "partitionId", stated, err) ||
+        !condition_read_previous(arena, members->previous_ts, stated, err))
+        return false;
+    return !stated->applies || item->timer == NULL ||
            err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
 }
 
@@ -132,7 +155,8 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
 {
     struct arena *arena = request_arena(r);
     struct json_value queue, partition, payload, data, id, transaction_id, trace_id, headers, link;
-    struct json_value delay_seconds, deliver_at, key, flow, expected_offset, expected_id;
+    struct json_value delay_seconds, deliver_at, key, flow;
+    struct push_condition_members condition;
     bool sink = origin == PUSH_SINK;
     const struct json_field fields[] = {
         {"queue", &queue},
@@ -145,11 +169,13 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {sink ? "link" : "deliverAt", sink ? &link : &deliver_at},
         {sink ? "data" : "uniqueKey", sink ? &data : &key},
         {"flow", &flow},
-        {"expectedOffset", &expected_offset},
-        {"expectedPartitionId", &expected_id},
+        {"expectedOffset", &condition.expected_offset},
+        {"partitionId", &condition.partition_id},
+        {"previousTs", &condition.previous_ts},
+        {"expectedPartitionId", &condition.expected_id},
         {"data", &data},
         {"type", NULL}};
-    size_t count = origin == PUSH_TRANSACTION ? 14 : sink ? 9 : 12;
+    size_t count = origin == PUSH_TRANSACTION ? 16 : sink ? 9 : 14;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -199,7 +225,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         status = flow_parse(r, flow, item, &delay.flow, err);
     if (status == 0)
         status = item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
-    if (status == 0 && !push_condition_read(arena, expected_offset, expected_id, item, err))
+    if (status == 0 && !push_condition_read(arena, &condition, item, err))
         return 400;
     return status;
 }

@@ -24,9 +24,9 @@ struct push_originals {
 };
 
 PG_STATEMENT(originals_statement, "originals",
-             "select base_offset, blob from queen.log_segments_between_v1($1, $2, $3)", PG_UUID,
-             PG_INT8_ARRAY, PG_INT8_ARRAY);
-enum { ORIGINALS_BASE, ORIGINALS_BLOB };
+             "select base_offset, blob, created_at from queen.log_segments_between_v1($1, $2, $3)",
+             PG_UUID, PG_INT8_ARRAY, PG_INT8_ARRAY);
+enum { ORIGINALS_BASE, ORIGINALS_BLOB, ORIGINALS_CREATED };
 
 PG_STATEMENT(waiting_statement, "originals_waiting",
              "select item, message_id from queen.log_timers_waiting_v1($1, $2, $3)", PG_TEXT,
@@ -61,7 +61,8 @@ static void originals_build(struct pg_job *job, struct pg_params *params)
 }
 
 /* The entries from `next` on that a segment holds; returns the first one behind it. */
-static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, struct slice blob)
+static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, struct slice blob,
+                          int64_t created_us)
 {
     struct frame frame;
     struct err err;
@@ -73,8 +74,11 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
     for (int64_t offset = base; next < o->count && segment_next(&it, &frame); offset++) {
         while (next < o->count && o->entries[next].offset < offset)
             next++; /* in no segment any more */
-        if (next < o->count && o->entries[next].offset == offset)
-            o->entries[next++].item->message.id = frame.message_id;
+        if (next < o->count && o->entries[next].offset == offset) {
+            struct push_item *item = o->entries[next++].item;
+            item->message.id = frame.message_id;
+            item->stamp = (struct push_stamp){o->partition_id, created_us};
+        }
     }
     return next;
 }
@@ -120,7 +124,8 @@ static void originals_done(struct pg_job *job, const struct pg_outcome *outcome)
     size_t next = o->from;
     for (int row = 0; outcome->status == PG_DONE && row < PQntuples(outcome->result); row++)
         next = segment_ids(o, next, pg_get_int8(outcome->result, row, ORIGINALS_BASE),
-                           pg_get_bytes(outcome->result, row, ORIGINALS_BLOB));
+                           pg_get_bytes(outcome->result, row, ORIGINALS_BLOB),
+                           pg_get_time_us(outcome->result, row, ORIGINALS_CREATED));
     if (next > o->from && next < o->count) {
         o->from = next;
         pg_call_run(&o->pg, &originals_statement, originals_build, originals_done);

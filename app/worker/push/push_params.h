@@ -32,10 +32,15 @@ enum push_origin {
 void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
                    struct push_item *item);
 
-/* Reads the members expectedOffset and expectedPartitionId of an item whose delay has been read. */
-[[nodiscard]] bool push_condition_read(struct arena *arena, struct json_value expected_offset,
-                                       struct json_value expected_id, struct push_item *item,
-                                       struct err *err);
+/* The members of an item that state its condition. */
+struct push_condition_members {
+    struct json_value expected_offset, expected_id, partition_id, previous_ts;
+};
+
+/* Reads them for an item whose delay has been read. */
+[[nodiscard]] bool push_condition_read(struct arena *arena,
+                                       const struct push_condition_members *members,
+                                       struct push_item *item, struct err *err);
 
 /* In the request's arena. */
 struct push_binary {

@@ -3,6 +3,7 @@
 
 #include "wire/json_write.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/size_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/core/decline.h"
@@ -18,6 +19,12 @@ void push_write_offset(struct buf *out, const struct push_item *item)
         return;
     BUF_PUT_LITERAL(out, ",\"offset\":");
     buf_put_int(out, original->offset);
+    if (!original->condition.applies || original->stamp.created_us == 0)
+        return;
+    BUF_PUT_LITERAL(out, ",\"ts\":");
+    json_write_time(out, original->stamp.created_us);
+    BUF_PUT_LITERAL(out, ",\"partitionId\":");
+    json_write_uuid(out, &original->stamp.partition_id);
 }
 
 static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
@@ -132,6 +139,9 @@ void push_conflict_write(const struct push_conflict *conflict, struct buf *out)
     if (push_conflict_replaced(conflict) != NULL) {
         BUF_PUT_LITERAL(out, ",\"expectedPartitionId\":");
         json_write_uuid(out, item->condition.partition_id);
+    } else if (push_conflict_outdated(conflict) != NULL) {
+        BUF_PUT_LITERAL(out, ",\"previousTs\":");
+        json_write_time(out, *item->condition.previous_us);
     } else {
         BUF_PUT_LITERAL(out, ",\"nextOffset\":");
         buf_put_int(out, conflict->next);
@@ -180,6 +190,14 @@ void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
     request_answer(r, status, NULL, (struct slice){0}, &body);
 }
 
+/* False: all items fit. */
+static bool push_answer_oversized(const struct worker *w, struct request *r,
+                                  const struct push_item *items, size_t count)
+{
+    const struct push_item *item = push_items_oversized(w, items, count);
+    return item != NULL && size_guard_refuses(w, r, item->queue, &item->message);
+}
+
 void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only)
 {
     switch (outcome) {
@@ -210,6 +228,9 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
     case PUSH_CALL_KEY_MISSING:
         key_guard_answer(push->r, push->keyless);
         break;
+    case PUSH_CALL_OVERSIZED:
+        (void)push_answer_oversized(push->w, push->r, push->items, push->count);
+        break;
     case PUSH_CALL_NO_QUEUE:
         task_guard_answer(push->r);
         break;
@@ -222,11 +243,11 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
     }
 }
 
-bool push_items_lack_key(const struct worker *w, struct request *r, const struct push_item *items,
-                         size_t count)
+bool push_items_refuse(const struct worker *w, struct request *r, const struct push_item *items,
+                       size_t count)
 {
     const struct push_item *keyless = push_items_keyless(w, r, items, count);
     if (keyless != NULL)
         key_guard_answer(r, keyless->queue);
-    return keyless != NULL;
+    return keyless != NULL || push_answer_oversized(w, r, items, count);
 }

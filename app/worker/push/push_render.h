@@ -7,7 +7,8 @@
 /* counts_only: the answer has no result for each item. */
 void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only);
 
-/* Appends the member `offset` to an item's result, if its message is in the log. */
+/* Appends the member `offset` to an item's result, if its message is in the log. With a condition,
+ * `ts` and `partitionId` follow. */
 void push_write_offset(struct buf *out, const struct push_item *item);
 
 /* The HTTP status of a fault; 0 for PUSH_VALID. */
@@ -20,12 +21,12 @@ static inline int push_fault_status(enum push_fault fault)
 
 void push_refusal_answer(const struct push_refusal *refusal, struct request *r);
 
-/* Appends the members queue, partition and expectedOffset to an answer, and then nextOffset or
- * expectedPartitionId. */
+/* Appends the members queue, partition and expectedOffset to an answer, and then nextOffset,
+ * expectedPartitionId or previousTs. */
 void push_conflict_write(const struct push_conflict *conflict, struct buf *out);
 
-/* True: push_items_keyless() has found an item, and r was answered. */
-[[nodiscard]] bool push_items_lack_key(const struct worker *w, struct request *r,
-                                       const struct push_item *items, size_t count);
+/* True: push_items_keyless() or push_items_oversized() has found an item, and r was answered. */
+[[nodiscard]] bool push_items_refuse(const struct worker *w, struct request *r,
+                                     const struct push_item *items, size_t count);
 
 #endif

@@ -3,6 +3,7 @@
 #define WORKER_PUSH_TYPES_H
 
 #include "store/store.h"
+#include "worker/core/queue_list.h"
 #include "worker/push/push_gate.h"
 #include "worker/push/push_room.h"
 
@@ -34,9 +35,16 @@ struct push_condition {
     bool applies;
     int64_t offset;
     const struct uuid *partition_id; /* that its partition must have; NULL = any */
+    const int64_t *previous_us; /* the time that the record before `offset` must have; NULL = any */
     /* If not NULL, no offset will do: this item of another conditional partition is a duplicate,
      * and nothing in this partition is known to be one. */
     const struct push_item *barred_by;
+};
+
+/* What the writer of a stored message needs for its next conditional append. */
+struct push_stamp {
+    struct uuid partition_id;
+    int64_t created_us;
 };
 
 /* One item of a request. In the request's arena; slices point into its body. */
@@ -45,12 +53,13 @@ struct push_item {
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
-    struct push_condition stated;    /* its expectedOffset and expectedPartitionId */
+    struct push_condition stated;    /* as the request has it */
     struct push_condition condition; /* that one, or what an earlier item's implies */
     bool spread;                     /* its queue has chosen its partition */
     bool withheld;                   /* failed for now: kept out of the spool (push_spool.h) */
     bool logged;                     /* it, or its original, is in the log */
     int64_t offset;                  /* where that message is */
+    struct push_stamp stamp;         /* of that message, with a condition; created_us 0 = unknown */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder
                                  of its key, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */
@@ -90,6 +99,10 @@ void push_items_spread(const struct worker *w, struct request *r, struct push_it
 /* The first item that key_guard_objects() to, or NULL. */
 const struct push_item *push_items_keyless(const struct worker *w, const struct request *r,
                                            const struct push_item *items, size_t count);
+
+/* The first item that size_guard_allows() does not, or NULL. */
+const struct push_item *push_items_oversized(const struct worker *w, const struct push_item *items,
+                                             size_t count);
 
 /* The same hash for items with the same id and partition: a mark for the batcher. */
 static inline uint64_t push_item_mark(const struct push_item *item)
@@ -135,7 +148,9 @@ static inline struct store push_store(struct worker *w)
                           .counters = w->slot.counters,
                           .packer = w->packer,
                           .hashes = &w->hashes,
-                          .suspects = &w->suspects};
+                          .suspects = &w->suspects,
+                          .byte_limit = queue_list_byte_limit,
+                          .limits = w->byte_limited_queues};
 }
 
 /* store_segment.message for an array of pointers to items. */

@@ -17,8 +17,10 @@
 PG_STATEMENT(whole_statement, "push_limited",
              "select " STORE_COLUMNS " from queen.log_push_limited_v1(" STORE_TELL_ARGS ","
              " p_limit_queues => $18, p_limit_counts => $19, p_limit_requests => $20,"
-             " p_limit_acked_by => $21, p_expected => $22, p_expected_ids => $23)",
-             STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY);
+             " p_limit_acked_by => $21, p_expected => $22, p_expected_ids => $23,"
+             " p_previous_offsets => $24, p_previous_ts => $25)",
+             STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_INT8_ARRAY,
+             PG_TIMESTAMPTZ_ARRAY);
 
 /* A push that waits for, or takes part in, such a statement. In the request's arena. */
 struct whole_member {
@@ -143,6 +145,7 @@ static void whole_build(struct pg_job *job, struct pg_params *params)
                whole->pg.unsettled, params);
     push_room_bind(demands, whole->batch->count, params);
     push_conditions_bind(whole->groups, whole->group_count, params);
+    push_conditions_bind_previous(whole->groups, whole->group_count, params);
 }
 
 static void whole_done(struct pg_job *job, const struct pg_outcome *outcome);
@@ -187,9 +190,11 @@ static void whole_stored(struct whole *whole, const PGresult *r)
             &whole->segments[store_row_segment(r, row, whole->group_count)];
         struct uuid partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID);
         int64_t base = pg_get_int8(r, row, STORE_BASE);
-        for (size_t i = 0; i < s->count; i++)
-            push_item_locate(whole->origins[push_segment_item(s, i) - whole->copies],
-                             base + (int64_t)i);
+        for (size_t i = 0; i < s->count; i++) {
+            struct push_item *item = whole->origins[push_segment_item(s, i) - whole->copies];
+            push_item_locate(item, base + (int64_t)i);
+            item->stamp = (struct push_stamp){partition_id, pg_get_time_us(r, row, STORE_CREATED)};
+        }
         if (store_note_row(push_store(w), s, r, row))
             push_fusion_contested(w);
         wake_pushed(w, s->queue, s->partition, &partition_id, base, s->count);
@@ -258,7 +263,8 @@ static void member_find_conflicts(struct whole_member *m, const PGresult *r, con
             continue;
         struct push_conflict conflict = {.group = &demand->groups[g],
                                          .partition_id = pg_get_uuid(r, *rows, STORE_PARTITION_ID),
-                                         .next = pg_get_int8(r, *rows, STORE_BASE)};
+                                         .next = pg_get_int8(r, *rows, STORE_BASE),
+                                         .history_changed = store_row_history_changed(r, *rows)};
         if (push_conflict_item(&conflict) != NULL || push_group_barred_by(conflict.group) != NULL)
             conflicts[m->check.count++] = conflict;
     }

@@ -12,6 +12,7 @@
 #include "wire/time_zone.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/size_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
@@ -135,7 +136,9 @@ static void put_start(struct admin_call *call)
     struct put_call *put = put_of(call);
     put->stored =
         payload_seal(call->w, call->r, call->text[0], put->def.json, &put->def.attributes);
-    if (key_guard_refuses(call->w, call->r, call->text[0], put->stored))
+    if (key_guard_refuses(call->w, call->r, call->text[0], put->stored) ||
+        size_guard_refuses(call->w, call->r, call->text[0],
+                           &(struct store_message){.payload = put->stored}))
         return;
     if (put->def.skips_overlap &&
         (!slice_is(put->def.partition, "Default") ||

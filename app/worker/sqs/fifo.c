@@ -256,8 +256,8 @@ static void send_gate_done(struct push_gate *gate, enum push_gate_result result)
         send_unavailable(send, "push maintenance is on");
     else if (result == GATE_TIMEOUT)
         send_unavailable(send, "the database is not available, or " GATE_TIMEOUT_TEXT);
-    else if (!push_items_lack_key(send->call->w, send->call->r, send->valid->items,
-                                  send->valid->count))
+    else if (!push_items_refuse(send->call->w, send->call->r, send->valid->items,
+                                send->valid->count))
         send_submit(send);
 }
 

@@ -1,5 +1,6 @@
 /* Checks each entry of a send by SQS's rules, and makes its push item. */
 #include "worker/sqs/send_params.h"
+#include "worker/access/size_guard.h"
 
 #include "log/spread.h"
 #include "wire/json_field.h"
@@ -201,7 +202,10 @@ static bool make_item(struct reading *in, struct push_item *item)
     sqs_message_store(call, in->message, &payload, &attributes);
     return push_item_address(call->r, item, err) == PUSH_VALID &&
            push_item_fill(call->w, call->r, payload, &attributes, item, err) == PUSH_VALID &&
-           push_item_delay(call->w, in->arena, delay, item, err) == PUSH_VALID;
+           push_item_delay(call->w, in->arena, delay, item, err) == PUSH_VALID &&
+           (queue_list_age(call->w->byte_limited_queues) !=
+                LIST_CURRENT || /* the gate checks too */
+            size_guard_allows(call->w, item->queue, &item->message, err));
 }
 
 bool sqs_send_read(struct sqs_call *call, struct sqs_send *send)

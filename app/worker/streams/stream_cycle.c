@@ -344,7 +344,7 @@ static void cycle_arrange_sinks(struct cycle *c)
 static void cycle_gate_done(struct push_gate *gate, enum push_gate_result result)
 {
     struct cycle *c = TABLE_OWNER(gate, struct cycle, gate);
-    if (push_items_lack_key(c->w, c->r, c->sinks.items, c->sinks.count))
+    if (push_items_refuse(c->w, c->r, c->sinks.items, c->sinks.count))
         return;
     if (gate->unspread)
         cycle_arrange_sinks(c);

@@ -12,6 +12,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
+#include "worker/access/size_guard.h"
 #include "worker/core/payload.h"
 #include "worker/wait/wake.h"
 
@@ -393,12 +394,16 @@ bool timer_ops_schedule(const struct timer_ops *ops)
     return false;
 }
 
-bool timer_ops_lack_key(struct worker *w, struct request *r, const struct timer_ops *ops)
+bool timer_ops_refuse(struct worker *w, struct request *r, const struct timer_ops *ops)
 {
-    for (size_t i = 0; i < ops->count; i++)
-        if (!ops->list[i].cancel &&
-            key_guard_refuses(w, r, ops->list[i].queue, ops->list[i].payload))
+    for (size_t i = 0; i < ops->count; i++) {
+        const struct timer_op *op = &ops->list[i];
+        struct store_message message = {
+            .transaction_id = op->txn, .payload = op->payload, .id = op->message_id};
+        if (!op->cancel && (key_guard_refuses(w, r, op->queue, op->payload) ||
+                            size_guard_refuses(w, r, op->queue, &message)))
             return true;
+    }
     return false;
 }
 

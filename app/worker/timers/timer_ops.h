@@ -52,9 +52,9 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
 /* Whether any of them is a schedule: cancels store nothing. */
 bool timer_ops_schedule(const struct timer_ops *ops);
 
-/* key_guard_refuses() for each schedule. True: r was answered. */
-[[nodiscard]] bool timer_ops_lack_key(struct worker *w, struct request *r,
-                                      const struct timer_ops *ops);
+/* key_guard_refuses() and size_guard_refuses() for each schedule. True: r was answered. */
+[[nodiscard]] bool timer_ops_refuse(struct worker *w, struct request *r,
+                                    const struct timer_ops *ops);
 
 /* Opens an audit record for each cancel. `pg` is the call that will run them. */
 void timer_ops_audit_open(struct timer_ops *ops, struct request *r, const struct pg_call *pg);

@@ -203,7 +203,7 @@ static void apply_start(struct timers_call *call)
 static void batch_start(struct admin_call *admin)
 {
     struct timers_call *call = timers_call_of(admin);
-    if (timer_ops_lack_key(admin->w, admin->r, &call->ops))
+    if (timer_ops_refuse(admin->w, admin->r, &call->ops))
         return;
     WORKER_COUNT(admin->w, timer_operations, call->ops.count);
     apply_start(call);

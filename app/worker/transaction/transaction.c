@@ -174,8 +174,8 @@ static void open_audits(struct transaction *t)
 static void on_gate_passed(struct push_gate *gate, enum push_gate_result result)
 {
     struct transaction *t = TABLE_OWNER(gate, struct transaction, gate);
-    if (push_items_lack_key(t->w, t->r, t->request.pushes, t->request.push_count) ||
-        timer_ops_lack_key(t->w, t->r, &t->request.timers))
+    if (push_items_refuse(t->w, t->r, t->request.pushes, t->request.push_count) ||
+        timer_ops_refuse(t->w, t->r, &t->request.timers))
         return;
     if (gate->unspread)
         transaction_arrange(t);

@@ -12,7 +12,7 @@ const struct pg_statement transaction_statement = {
     .sql = "select outcome, state, error, detail from queen.log_transaction_call_v3("
            "p_request_id => $9, p_retry => $10, p_push_blobs => $3,"
            " p_pushes => row($15, $16, $1, $2, $4, $5, $6, $7, $8, $11, $12, $13, $14,"
-           " $18, $19, $20, $21),"
+           " $18, $19, $20, $21, $56, $57),"
            " p_kv => row($22::jsonb, $23),"
            " p_timers => row($24, $25, $26, $27, $28, $29, $30, $31, $33::jsonb, $34),"
            " p_timer_blobs => $32,"
@@ -20,7 +20,7 @@ const struct pg_statement transaction_statement = {
            " p_letters => row($45, $46, $47, $48, $49, $50),"
            " p_positions => $51::jsonb,"
            " p_limits => row($52, $53, $54, $55))",
-    .param_count = 55,
+    .param_count = 57,
     .types = {/* pushes, with their conditions and unique keys */
               STORE_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
               /* key/value */
@@ -34,7 +34,9 @@ const struct pg_statement transaction_statement = {
               PG_INT4_ARRAY, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY,
               PG_TEXT_ARRAY,
               /* positions, limits */
-              PG_TEXT, PUSH_ROOM_TYPES}};
+              PG_TEXT, PUSH_ROOM_TYPES,
+              /* the pushes' previousTs */
+              PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY}};
 
 void transaction_build_hashes(const struct transaction *t, struct pg_params *params)
 {
@@ -235,4 +237,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     build_limits(t, params);
+    push_conditions_bind_previous(t->attempt.groups, t->attempt.group_count, params);
 }

@@ -92,20 +92,23 @@ static bool parse_link(struct txn_parse *p, struct json_value op, size_t index)
 {
     struct txn_request *req = p->req;
     struct push_item *item = &req->pushes[req->push_count++];
-    struct json_value queue, partition, from, headers, expected_offset, expected_id;
+    struct json_value queue, partition, from, headers;
+    struct push_condition_members condition;
     const struct json_field fields[] = {{"queue", &queue},
                                         {"partition", &partition},
                                         {"from", &from},
                                         {"headers", &headers},
-                                        {"expectedOffset", &expected_offset},
-                                        {"expectedPartitionId", &expected_id},
+                                        {"expectedOffset", &condition.expected_offset},
+                                        {"partitionId", &condition.partition_id},
+                                        {"previousTs", &condition.previous_ts},
+                                        {"expectedPartitionId", &condition.expected_id},
                                         {"type", NULL}};
     struct err err;
     item->partition = SLICE_LITERAL("Default");
     if (!json_field_pick(op, JSON_FIELDS(fields), &err) ||
         !json_field_string(queue, "queue", p->arena, &item->queue, &err) ||
         !json_field_string(partition, "partition", p->arena, &item->partition, &err) ||
-        !push_condition_read(p->arena, expected_offset, expected_id, item, &err))
+        !push_condition_read(p->arena, &condition, item, &err))
         return refuse(p, 400, "operations[%zu]: %s", index, err.text);
     if (!json_present(queue) || !json_present(from))
         return refuse(p, 400, "operations[%zu]: a link needs queue and from", index);

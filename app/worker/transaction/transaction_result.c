@@ -36,9 +36,10 @@ static bool read_push(const struct transaction *t, struct json_value push, struc
     if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
         !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
         die("log_transaction_call_v3 does not say where a push went");
+    bool has_time = json_int64(created, &news->created_us);
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
-    return !t->pg.unsettled && json_present(accepted) && json_int64(created, &news->created_us) &&
+    return !t->pg.unsettled && json_present(accepted) && has_time &&
            (news->accepted || json_int64(unknown, &news->unknown_us));
 }
 
@@ -56,6 +57,9 @@ static void note_pushes(struct transaction *t, struct json_value pushes)
         if (g->probe)
             continue;
         push_items_locate(t->attempt.groups[i].items, g->count, news.base);
+        for (size_t k = 0; k < g->count; k++)
+            t->attempt.groups[i].items[k]->stamp =
+                (struct push_stamp){news.partition_id, news.created_us};
         wake_pushed(w, g->queue, g->partition, &news.partition_id, news.base, g->count);
         WORKER_COUNT(w, push_messages, g->count);
         WORKER_COUNT(w, push_segments, 1);
@@ -303,9 +307,11 @@ void transaction_committed(struct transaction *t, struct slice outcome)
     const struct push_item *copy = t->request.pushes;
     for (size_t i = 0; i < t->batch->count; i++) {
         struct transaction *member = transaction_of_member(t->batch->members[i]);
-        for (size_t k = 0; k < member->request.push_count; k++, copy++)
+        for (size_t k = 0; k < member->request.push_count; k++, copy++) {
             if (copy->logged)
                 push_item_locate(&member->request.pushes[k], copy->offset);
+            member->request.pushes[k].stamp = copy->stamp;
+        }
         answer_committed(member, &c);
     }
 }

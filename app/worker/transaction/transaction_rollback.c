@@ -166,16 +166,18 @@ struct push_conflict *transaction_read_conflict(const struct transaction *t, str
 {
     struct arena *arena = request_arena(t->r);
     struct push_conflict *conflict = arena_zarray(arena, 1, sizeof *conflict);
-    struct json_value whole, push, id, next;
-    const struct json_field fields[] = {{"push", &push}, {"id", &id}, {"next", &next}};
+    struct json_value whole, push, id, next, changed;
+    const struct json_field fields[] = {
+        {"push", &push}, {"id", &id}, {"next", &next}, {"historyChanged", &changed}};
     struct slice text;
     struct err err;
     int64_t place;
-    if (!json_validate(detail, &whole, &err) || !json_pick(whole, fields, 3, &err) ||
+    if (!json_validate(detail, &whole, &err) || !json_pick(whole, fields, 4, &err) ||
         !json_int64(push, &place) || place < 0 || (size_t)place >= t->attempt.group_count ||
         !json_string(id, arena, &text, &err) || !uuid_read(text, &conflict->partition_id) ||
         !json_int64(next, &conflict->next))
         die("log_transaction_call_v3 names a conflict that cannot be read");
+    conflict->history_changed = changed.type == JSON_TRUE;
     conflict->group = &t->attempt.groups[place];
     return conflict;
 }

@@ -20,5 +20,6 @@ as $$
     or (queen.queue_is_limited_v1(p_new.max_size, p_new.enforce)
         and not (p_new.max_size = p_old.max_size
                  and queen.queue_is_limited_v1(p_old.max_size, p_old.enforce)))
+    or queen.queue_byte_limit_v1(p_new) <> queen.queue_byte_limit_v1(p_old)
     or p_new.encryption_enabled <> p_old.encryption_enabled;
 $$;

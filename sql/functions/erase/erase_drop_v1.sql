@@ -4,32 +4,45 @@
 -- Algorithm:  its waits end before PostgreSQL looks for a deadlock. A transaction with positions
 --             holds a row of the catalog while it waits for a partition, and must not be the one
 --             that fails.
--- Tables:     log_deleted_partitions (insert), job_attempts (delete), those of the functions called
--- Locks, in order: that of log_sweep_turn_await_v1, the queues row KEY SHARE, log_partitions FOR NO
---             KEY UPDATE ascending by id, those of log_partitions_drop_v1, jobs_delete_v1 and
---             log_settle_v1, waiting at most 0.2 s for each
+-- Tables:     log_deleted_partitions (insert), job_attempts, retired_partitions (delete), those of
+--             the functions called
+-- Locks, in order: that of log_sweep_turn_await_v1, the queues row KEY SHARE, the name's row of
+--             retired_partitions, log_partitions FOR NO KEY UPDATE ascending by id, those of
+--             log_partitions_drop_v1, jobs_delete_v1 and log_settle_v1, waiting at most 0.2 s for
+--             each
 create or replace function queen.erase_drop_v1(p_queue_id uuid, p_partition text)
 returns bigint
 language plpgsql
 set lock_timeout = '200ms'
 as $$
 declare
-    v_ids uuid[] := array(select queen.partitions_named_v1(p_queue_id, p_partition));
+    v_ids uuid[];
     v_group_ids bigint[];
     v_rows queen.log_catalog[];
     v_messages bigint;
 begin
-    if v_ids = '{}' then
+    if not exists (
+        select from queen.partitions_named_v1(p_queue_id, p_partition)
+        union all
+        select where (queen.log_partition_retired_v1(p_queue_id, p_partition)).id is not null
+    ) then
         return 0;
     end if;
 
-    -- 1. Lock the partitions, and count what was pushed since the clear.
+    -- 1. Forget what the cleanup has left. Then lock the partitions, which a push may just have
+    --    resumed, and count what was pushed since the clear.
     perform queen.log_sweep_turn_await_v1();
     perform from queen.queues where queues.id = p_queue_id for key share;
     if not found then
         return 0;
     end if;
-    v_ids := queen.log_partitions_lock_v1(v_ids, p_wait => true);
+    delete from queen.retired_partitions retired
+    where retired.queue_id = p_queue_id and retired.digest = queen.retired_digest_v1(p_partition);
+    v_ids := queen.log_partitions_lock_v1(
+        array(select queen.partitions_named_v1(p_queue_id, p_partition)), p_wait => true);
+    if v_ids = '{}' then
+        return 0;
+    end if;
     select coalesce(sum(partition.last_offset + 1 - partition.log_start), 0)
     into v_messages
     from unnest(v_ids) as locked (id), queen.log_partition_v1(locked.id) as partition;

@@ -5,7 +5,7 @@
 --             p_budget       uncompressed bytes of the call; the last segment may exceed them
 --             p_max_records  per entry
 --             p_partition_ids  aligned: the partition that each offset comes from, or NULL.
---                            Offsets start again at 0 in a later partition of the same name.
+--                            Offsets start again at 0 after an erasure or a queue's deletion.
 --             p_limits       aligned: fewer records than p_max_records, or NULL
 --             p_lasts        aligned: start so many records before the end. The entry's offset is
 --                            then NULL.
@@ -70,16 +70,9 @@ begin
             error := 'PARTITION_REPLACED';
         end if;
         if error is null and p_previous_ts[i] is not null and start_offset >= log_start then
-            if start_offset > high then
-                error := 'HISTORY_CHANGED';
-            else
-                error := queen.fetch_history_check_v1(
-                    case
-                        when start_offset = high then v_id
-                        else queen.fetch_holder_v1(v_queue_id, v_id, v_own_from, start_offset - 1)
-                    end,
-                    start_offset - 1, p_previous_ts[i]);
-            end if;
+            error := queen.fetch_history_check_v1(
+                v_queue_id, p_partitions[i], v_id, v_own_from, high, start_offset - 1,
+                p_previous_ts[i]);
         end if;
         if error is null and start_offset not between log_start and high then
             error := 'OFFSET_OUT_OF_RANGE';

@@ -19,7 +19,7 @@ begin
     with counted as (
         update queen.log_catalog k
         set total = greatest(p.last_offset - p.log_start + 1, 0),
-            pushed = p.last_offset + 1 - coalesce(p.first_offset, 0),
+            pushed = p.last_offset + 1 - coalesce(p.resumed_offset, p.first_offset, 0),
             consumed = c.consumed,
             dead = k.dead + u.dead,
             group_ids = c.group_ids

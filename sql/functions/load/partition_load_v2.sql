@@ -76,7 +76,7 @@ as $$
            coalesce(jobs.retrying, 0) as retrying,
            greatest(backlog.pending - backlog.processing - coalesce(jobs.waiting, 0), 0) as ready,
            coalesce(jobs.open, 0) as open,
-           part.last_offset + 1 - coalesce(part.first_offset, 0) as pushed
+           part.last_offset + 1 - coalesce(part.resumed_offset, part.first_offset, 0) as pushed
     from queen.log_partition_v1(p_partition_id) as part
     -- 1. Find where the log starts. What a clear has yet to delete counts as gone.
     cross join lateral (

@@ -1,7 +1,8 @@
 -- outbox_read_v1: the oldest messages of the outbox: at most p_most_rows, and no further one after
 -- p_most_bytes of payloads.
 --
--- Returns:    no rows during push maintenance; dedups: the queue has a dedup window
+-- Returns:    no rows during push maintenance; dedups: the queue has a dedup window;
+--             byte_limit: of queue_byte_limit_v1
 -- Algorithm:  at a row with job_queue whose queue is missing, it creates all such queues of the
 --             page.
 -- Tables:     outbox, queues, system_state (read), those of job_queue_create_v1
@@ -18,7 +19,8 @@ returns table (
     payload text,
     dedups boolean,
     spread int,
-    delayed boolean
+    delayed boolean,
+    byte_limit bigint
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -28,14 +30,10 @@ declare
     v_asks_queue boolean;
 begin
     for id, message_id, queue, partition, transaction_id, payload, delayed, v_asks_queue, dedups,
-        spread in
+        byte_limit, spread in
         select o.id, o.message_id, o.queue, o.partition, o.transaction_id, o.payload,
                o.deliver_at is not null, o.job_queue,
-               (
-                   select q.dedup_window_seconds > 0
-                   from queen.queues q
-                   where q.name = o.queue
-               ),
+               stored.dedups, coalesce(stored.byte_limit, 0),
                case when o.partition = 'Default' then queen.queue_spread_v1(o.queue) else 0 end
         from (
             select x.*,
@@ -46,6 +44,12 @@ begin
             order by x.id
             limit p_most_rows
         ) as o
+        left join lateral (
+            select q.dedup_window_seconds > 0 as dedups, queen.queue_byte_limit_v1(q) as byte_limit
+            from queen.queues q
+            where q.name = o.queue
+            limit 1
+        ) as stored on true
         where o.before < p_most_bytes and not (select m.push from queen.maintenance_get_v1() as m)
         order by o.id
     loop

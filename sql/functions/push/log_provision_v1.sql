@@ -7,11 +7,11 @@
 --             statement that sees every registration that came before, a cursor row at -1 for each
 --             registered group: a partition born after the subscription is delivered whole.
 --             A group that is being deleted gets none. Clients know two partitions as Default, so the second one continues the
---             offsets of the first.
+--             offsets of the first. A name that the cleanup has retired goes on where it was.
 -- Tables:     queues, log_catalog, log_partitions, log_consumers, log_work (insert), log_groups,
---             consumer_groups_metadata (read)
+--             consumer_groups_metadata (read), those of partitions_resume_v1
 -- Locks, in order: new queues rows ascending by name, queues KEY SHARE ascending by id, new log_catalog rows
---             ascending by (queue_id, name), log_groups KEY SHARE SKIP LOCKED. The caller must hold no partition
+--             ascending by (queue_id, name), those of partitions_resume_v1, log_groups KEY SHARE SKIP LOCKED. The caller must hold no partition
 --             or consumer lock.
 create or replace function queen.log_provision_v1(p_queues text[], p_partitions text[])
 returns void
@@ -40,8 +40,15 @@ begin
                                from queen.partitions_named_v1(c.queue_id, 'Default') as u (id), queen.log_partition_v1(u.id) as p
                                where queen.partition_label_v1(c.name) = 'Default' and p.last_offset >= 0 limit 1) as o on true
         )
-        select c.queue_id, array_agg(c.id) as ids from created c group by c.queue_id
+        select c.queue_id, array_agg(c.id) as ids, array_agg(c.name) as names from created c group by c.queue_id
     loop
+        if (select true
+            from unnest(v_new.names) as u (name)
+            cross join lateral (select from queen.retired_partitions r
+                                where r.queue_id = v_new.queue_id and r.digest = queen.retired_digest_v1(u.name) limit 1) as r
+            limit 1) then
+            v_new.ids := queen.partitions_resume_v1(v_new.ids);
+        end if;
         insert into queen.log_consumers (partition_id, consumer_group)
         select u.id, t.consumer_group
         from (select g.id, g.consumer_group

@@ -4,15 +4,18 @@
 -- Parameters: p_limit_*   as of queue_demands_v1
 --             p_expected  by segment: the offset at which it must begin; NULL = any
 --             p_expected_ids  by segment: the id that its partition must have; NULL = any
+--             p_previous_offsets, p_previous_ts  as of appends_history_check_v1
 --             the others as of log_push_multi_v1
 -- Returns:    the rows of log_push_multi_v1, or none if there is no room. If any row has
 --             duplicates, no segment was stored: the rest of a request must not be left to a later
 --             call, which may find the queue full. Nor was any stored if a row has the status 4:
 --             its segment would have begun at base_offset, which is not the expected one, or
---             its partition has another id. The latter outranks duplicates.
+--             its partition has another id. The latter outranks duplicates. So does the status 5:
+--             the log has lost the record that the segment's writer has read last.
 -- Algorithm:  a repeat waits for the try before it and reads its outcome, as in
 --             log_transaction_call_v3.
--- Tables:     request_outcomes (read, insert), those of queue_room_take_v1 and log_push_multi_v1
+-- Tables:     request_outcomes (read, insert), those of queue_room_take_v1, log_push_multi_v1 and
+--             appends_history_check_v1
 -- Locks, in order: advisory (request id), those of queue_room_take_v1, those of log_push_multi_v1
 create or replace function queen.log_push_limited_v1(
     p_queues text[],
@@ -37,7 +40,9 @@ create or replace function queen.log_push_limited_v1(
     p_limit_requests int[],
     p_limit_acked_by int[],
     p_expected bigint[],
-    p_expected_ids uuid[]
+    p_expected_ids uuid[],
+    p_previous_offsets bigint[],
+    p_previous_ts timestamptz[]
 )
 returns setof queen.push_result
 language plpgsql
@@ -47,6 +52,8 @@ as $$
 declare
     c_queued constant int := 1;
     c_conflict constant int := 4;
+    c_history_changed constant int := 5;
+    v_changed int[]; -- segments
     v_recorded boolean; -- whether an earlier try stored them; NULL = none has committed
     v_stored boolean;
     v_row queen.push_result;
@@ -62,6 +69,10 @@ begin
         v_recorded,
         queen.queue_room_take_v1(
             p_limit_queues, p_limit_counts, p_limit_requests, '{}', p_limit_acked_by));
+    if v_recorded is null and 0 <= any (p_previous_offsets) then
+        v_changed := queen.appends_history_check_v1(
+            p_queues, p_partitions, p_previous_offsets, p_previous_ts);
+    end if;
     begin
         if v_stored then
             for v_row in
@@ -72,7 +83,9 @@ begin
                     p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
                     p_suspect_offsets, p_tell)
             loop
-                if v_row.partition_id <> p_expected_ids[v_row.ordinal]
+                if v_row.ordinal = any (v_changed) then
+                    v_row.status := c_history_changed;
+                elsif v_row.partition_id <> p_expected_ids[v_row.ordinal]
                     or (v_row.status = c_queued and v_row.base_offset <> p_expected[v_row.ordinal])
                 then
                     v_row.status := c_conflict;

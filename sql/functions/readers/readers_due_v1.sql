@@ -4,13 +4,14 @@
 --             source  its stored name
 --             is_due  a claim would get a message or has a cursor to mend, or the list is so
 --                 long that only a claim should read it
+--             byte_limit  of the reading queue (queue_byte_limit_v1)
 -- Algorithm:  it steps through the group ids of queue_sources and log_work in turn, each time to
 --             the next one at or after the other's. So idle readers cost nothing, nor do the
 --             lists of other groups.
 -- Tables:     queue_sources, log_work, log_groups, queues, those of log_pop_pending_v2 (read)
 -- Locks:      none
 create or replace function queen.readers_due_v1()
-returns table (group_id bigint, source text, is_due boolean)
+returns table (group_id bigint, source text, is_due boolean, byte_limit bigint)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
@@ -52,6 +53,12 @@ begin
                    where listed.claimable_at < c_now
                       or listed.missing
                       or listed.behind and listed.claimable_at is null
+               ),
+               (
+                   select queen.queue_byte_limit_v1(reader)
+                   from queen.queue_sources link
+                   join queen.queues reader on reader.id = link.reader_id
+                   where link.group_id = place.id
                )
         from queen.log_groups place
         join queen.queues on queues.id = place.queue_id

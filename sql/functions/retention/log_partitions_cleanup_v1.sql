@@ -3,9 +3,9 @@
 -- Parameters: p_max_partitions; p_days  idle for so long
 -- Returns:    partitions deleted
 -- Algorithm:  no segment, no dead letter, no row of log_jobs or job_attempts, no stream state, no live lease, and neither created, written
---             nor consumed from within p_days. A later push creates the name anew, under another id and
---             from offset 0. So one that has been truncated stays.
--- Tables:     log_txns, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
+--             nor consumed from within p_days. Its id and offsets stay in retired_partitions, which only
+--             look-ups by name read. Default and the job partition share a row, with the higher offset.
+-- Tables:     retired_partitions (insert, update), log_txns, log_work, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
 --             log_partitions_drop_v1 and log_totals_add_v1
 -- Locks, in order: that of log_sweep_turn_v1, log_partitions and log_catalog FOR UPDATE SKIP LOCKED, their
 --             queen.stream_cycles, those of log_partitions_drop_v1: all are idle.
@@ -24,7 +24,6 @@ begin
     from (select p.id
           from (select x.id from queen.log_partitions x
                 where x.oldest_live_at is null and x.last_write_at < v_cutoff and x.created_at < v_cutoff
-                  and x.was_truncated is null
                   and not exists (select 1 from queen.log_dlq d where d.partition_id = x.id)
                   and not exists (select 1 from queen.log_groups g join queen.log_jobs j on j.group_id = g.id
                                   where g.queue_id = x.queue_id and j.partition_id = x.id)
@@ -41,7 +40,6 @@ begin
                 order by x.last_write_at
                 limit p_max_partitions) as d
           cross join lateral (select x.id from queen.log_partitions x where x.id = d.id and x.oldest_live_at is null
-                                and x.was_truncated is null
                               for update skip locked) as p
           cross join lateral (select from queen.log_catalog k where k.id = p.id for update skip locked) as k) as t;
     select array_agg(u.id) into v_ids from unnest(v_ids) as u (id) -- a cursor may have been made before the lock
@@ -49,7 +47,15 @@ begin
     if v_ids is null then
         return 0;
     end if;
+    insert into queen.retired_partitions as r (queue_id, digest, id, next_offset, last_created_at)
+    select distinct on (1, 2) p.queue_id, queen.retired_digest_v1(p.name), p.id, p.last_offset + 1, p.last_created_at
+    from unnest(v_ids) as u (id), queen.log_partition_v1(u.id) as p
+    order by 1, 2, 4 desc
+    on conflict (queue_id, digest) do update
+    set id = excluded.id, next_offset = excluded.next_offset, last_created_at = excluded.last_created_at
+    where excluded.next_offset > r.next_offset;
     delete from queen.log_txns t where t.partition_id = any (v_ids);
+    delete from queen.log_work w where w.partition_id = any (v_ids); -- a later sweep could take them from the resumed partition
     delete from queen.stream_cycles c where c.partition_id = any (v_ids);
     perform queen.log_totals_add_v1(queen.log_partitions_drop_v1(v_ids), null, null);
     return cardinality(v_ids);

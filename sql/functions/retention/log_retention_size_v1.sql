@@ -7,7 +7,7 @@
 --             A queue that is being cleared waits for its cleanup. One whose retentionKeepLast was
 --             lowered waits for log_spared_return_v1, because its oldest segments are off the list.
 -- Tables:     queues, log_spared, log_recounts (read), queue_bytes (insert), those of
---             queue_bytes_count_v1, queue_bytes_forget_v1 and log_size_cut_v1
+--             queue_bytes_count_v1, queue_bytes_forget_v1, log_oversized_v1 and log_size_cut_v1
 -- Locks, in order: that of queue_bytes_turn_v1, or those of log_size_cut_v1; the caller has the
 --             turn (age_limits_turn_v1)
 create or replace function queen.log_retention_size_v1(p_max_partitions int, p_max_segments int)
@@ -26,6 +26,8 @@ declare
     v_until timestamptz;
     v_due record;
     v_counted record;
+    v_oversized record;
+    v_excess bigint;
     v_ids uuid[];
     v_ends bigint[];
 begin
@@ -106,11 +108,19 @@ begin
                   and spared.keep_last > coalesce((v_due.queue).retention_keep_last, 0)
             )
         then
-            select v_ids || array_agg(oldest.partition_id), v_ends || array_agg(oldest.end_offset)
-            into v_ids, v_ends
-            from queen.log_oldest_segments_v1(
-                v_due.queue, v_counted.least_bytes - (v_due.queue).retention_bytes,
-                p_max_partitions, p_max_segments) as oldest;
+            v_oversized := queen.log_oversized_v1(v_due.queue, p_max_segments);
+            v_excess := v_counted.least_bytes - v_oversized.excused_bytes
+                - (v_due.queue).retention_bytes;
+            if v_oversized.partition_ids is not null then
+                v_ids := v_ids || v_oversized.partition_ids;
+                v_ends := v_ends || v_oversized.end_offsets;
+            elsif v_excess > 0 then
+                select v_ids || array_agg(oldest.partition_id),
+                       v_ends || array_agg(oldest.end_offset)
+                into v_ids, v_ends
+                from queen.log_oldest_segments_v1(
+                    v_due.queue, v_excess, p_max_partitions, p_max_segments) as oldest;
+            end if;
         end if;
         exit when (v_total > 0 or v_ids is not null) and clock_timestamp() > v_until;
     end loop;

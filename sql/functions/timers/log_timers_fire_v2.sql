@@ -15,7 +15,8 @@
 --             They share the bytes too, and chance decides which large timer goes first.
 --             Those of a partition become one segment: blobs of one frame each,
 --             put together, are a blob. At most 64 KiB are put together, or one larger timer: log_segment_size_v1
---             knows the first frame only, and a segment has a largest size. No duplicates are looked for (data-plane detail, C24): a timer is a
+--             knows the first frame only, and a segment has a largest size. Under a retentionBytes for which that is
+--             much, each timer is a piece, and so a segment of its own. No duplicates are looked for (data-plane detail, C24): a timer is a
 --             promise of its own, whatever else has its transaction id.
 --             A fire of all queues begins with flows_step_v1, and next_us includes the next such step. A fire of one
 --             timer ends with it, because the keeper is then looking for what fails: the release of a job that cannot
@@ -82,7 +83,11 @@ begin
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
                    string_agg(k.hash, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as hashes,
-                   string_agg(k.blob, ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob,
+                   string_agg(case when k.queue in (select q.name from queen.queues q
+                                                    where q.retention_enabled and q.retention_bytes > 0
+                                                      and q.retention_bytes < 16 * 65536)
+                                   then queen.log_piece_v1(k.blob) else k.blob end,
+                              ''::bytea order by k.deliver_at, k.updated_at, k.message_id, k.timer_key) as blob,
                    bool_or(k.in_flow) as has_flows
             from taken k where not k.reopens
             group by k.queue, k.partition

@@ -32,7 +32,8 @@
 --             QT007  maxSize leaves no room, or applies although p_limits names no queue
 --             QT008  the job of a unique key no longer waits
 --             QT009  a segment would not begin at its expected offset, or its partition has another
---                    id, which outranks QT001: {"push","index":0,"id":the partition,"next":offset}
+--                    id or has lost the writer's last record. The last two outrank QT001:
+--                    {"push","index":0,"id":the partition,"next":offset,"historyChanged"}
 -- Raises:     QT000 for misaligned acks or letters, and any other error of the functions called
 -- Algorithm:  a retry waits for the try before it, which then has either recorded its outcome or
 --             done nothing. A refused retry is recorded too, so that an earlier try that arrives
@@ -80,6 +81,7 @@ declare
     v_again jsonb;
     v_conflict jsonb;
     v_replaced int; -- the first segment whose partition does not have its expected id
+    v_changed int[]; -- the segments whose writers have read a lost record
     v_found queen.push_result[]; -- segments with duplicates
     v_postponed jsonb; -- rows of push_repeats_settle_v1
     v_acks jsonb;
@@ -183,6 +185,11 @@ begin
 
         -- 6. Store the pushes.
         if cardinality(p_pushes.queues) > 0 then
+            if 0 <= any (p_pushes.previous_offsets) then
+                v_changed := queen.appends_history_check_v1(
+                    p_pushes.queues, p_pushes.partitions, p_pushes.previous_offsets,
+                    p_pushes.previous_ts);
+            end if;
             select jsonb_agg(
                        jsonb_build_object(
                            'id', pushed.partition_id,
@@ -217,12 +224,14 @@ begin
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';
             end if;
-            -- 6a. Refuse a partition with another id, whatever it holds.
+            -- 6a. Refuse a partition with another id or history, whatever it holds.
+            v_replaced := coalesce(v_replaced, v_changed[1]);
             if v_replaced is not null then
-                raise exception 'a partition does not have its expectedPartitionId'
+                raise exception 'a partition is not the one that its writer has read'
                     using errcode = 'QT009', detail = jsonb_build_object(
                         'push', v_replaced - 1,
                         'index', 0,
+                        'historyChanged', v_replaced = any (v_changed),
                         'id', v_pushes -> (v_replaced - 1) -> 'id',
                         'next', v_pushes -> (v_replaced - 1) -> 'base')::text;
             end if;

@@ -10,7 +10,7 @@
 --             blob, frames  the worker is to split this segment after so many messages
 --             is_copy  the blob is a leased segment that is deleted already
 -- Algorithm:  README.md
--- Tables:     queues, log_dlq (read), log_partitions (update), log_old_txns (update, delete), those
+-- Tables:     queues, log_dlq, retired_partitions (read), log_old_txns (update, delete), those
 --             of log_segment_split_v1 and truncate_cut_v1
 -- Locks, in order: that of age_limits_turn_v1, if a group will lose messages; log_partitions FOR NO
 --             KEY UPDATE; its cursors FOR UPDATE ascending by group; those of log_segment_split_v1
@@ -44,10 +44,11 @@ declare
     c_queue constant queen.queues := (
         select queue from queen.queues queue where queue.name = p_queue
     );
-    v_partition queen.log_partitions := (
-        select part from queen.log_partition_named_v1(c_queue.id, p_partition) as part
-    );
-    c_has_work constant boolean := not c_dry_run and v_partition.log_start < p_before;
+    v_partition queen.log_partitions := coalesce(
+        (select part from queen.log_partition_named_v1(c_queue.id, p_partition) as part),
+        queen.log_partition_retired_v1(c_queue.id, p_partition));
+    c_has_work constant boolean := not c_dry_run
+        and p_before between v_partition.log_start + 1 and v_partition.last_offset + 1;
     v_unfinished jsonb := c_state -> 'unfinished'; -- what the groups have lost so far
     v_behind jsonb;
     v_start bigint;
@@ -118,11 +119,6 @@ begin
 
     -- 4. Say how to go on, if anything is left.
     if not c_dry_run then
-        update queen.log_partitions part
-        set was_truncated = true
-        where part.was_truncated is null
-          and p_before between 1 and part.log_start
-          and part.ctid = (select place from queen.log_partition_row_v1(v_partition.id));
         v_end := queen.truncate_step_end_v1(v_partition, p_before, 1);
         if v_end is null then
             select *

@@ -63,7 +63,7 @@ describe('configure', { concurrency: 4 }, () => {
         [{ retentionBytes: 1 }, { retentionEnabled: true }, 'retentionEnabled', 3],
         [{ maxWaitTimeSeconds: DAY }, { maxWaitTimeSeconds: HOUR }, 'maxWaitTimeSeconds', 3],
         [{ maxWaitTimeSeconds: 1, retentionKeepLast: 3 }, { retentionKeepLast: null }, 'retentionKeepLast', 3],
-        [{ retentionEnabled: true, retentionBytes: 1, retentionKeepLast: 3 }, { retentionKeepLast: 1 }, 'retentionKeepLast', 2],
+        [{ retentionEnabled: true, retentionBytes: 1500, retentionKeepLast: 3 }, { retentionKeepLast: 1 }, 'retentionKeepLast', 2],
         [{ profile: 'jobs' }, { retentionSeconds: HOUR }, 'retentionSeconds', 3],
     ]) {
         it(`leaves ${JSON.stringify(change)} after ${JSON.stringify(stored)} to an admin`, async () => {

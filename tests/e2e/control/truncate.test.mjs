@@ -83,7 +83,7 @@ describe('truncating a partition', () => {
         await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear?partition=cleared`);
         await truncate(queue, 2);
         await cleanUpIdle(c.instance, queue);
-        assert.deepEqual([(await fetchAt(queue, 0)).highWatermark, (await fetchAt(queue, 0, 'cleared')).highWatermark], [2, 0]);
+        assert.deepEqual([(await fetchAt(queue, 0)).highWatermark, (await fetchAt(queue, 0, 'cleared')).highWatermark], [2, 1]);
     });
 
     it('names the groups that are behind, until they have finished', async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { Queen, unique } from '../../lib/queen.mjs';
+import { loseLastMessages } from '../../lib/internals/lost_writes.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { startExample } from './example.mjs';
 import { answer, loseAnswer } from './relay.mjs';
@@ -109,6 +110,17 @@ describe('the account examples', { timeout: 240000 }, () => {
                 };
                 assert.match(await run(t, program, ['snapshot', account], { 'queues 1': replace(100) }), /^snapshot at offset 1, not truncated: /);
                 assert.equal(await run(t, program, ['book', account, '-100'], { 'push 1': replace(2) }), 'exit 1: the balance is only 2');
+            });
+
+            it('does not overdraw an account that was restored and has as many events again', async (t) => {
+                const account = await accountWith(1);
+                const append = (cents) => post('push', { items: [{ queue: 'ledger', partition: account, payload: { cents } }] });
+                await append(1000);
+                const restore = async () => {
+                    await loseLastMessages(instance, account, 1);
+                    await append(20);
+                };
+                assert.equal(await run(t, program, ['book', account, '-1000'], { 'push 1': restore }), 'exit 1: the balance is only 21');
             });
 
             it('gives no balance if events are deleted without a snapshot', async (t) => {

@@ -1,4 +1,4 @@
-// Offsets start again in a partition that was cleaned up. Its id tells a reader so.
+// Offsets start again in a partition that was erased, or deleted with its queue. Its id tells a reader so.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { dropPartition } from '../../lib/internals/partitions.mjs';
@@ -30,7 +30,7 @@ describe('a reader with a stored offset', () => {
         assert.deepEqual([ids(answer.json.entries[0]), answer.headers['queen-warning']], ['d', undefined]);
     });
 
-    for (const [how, remove] of [['cleaned up', ({ partitionId }) => dropPartition(c.instance, partitionId)], ['deleted with its queue', ({ queue }) => c.queen.delete(queue)]]) {
+    for (const [how, remove] of [['erased', ({ queue, partition }) => c.queen.post(`/api/v1/queues/${queue}/erase`, { partition })], ['deleted with its queue', ({ queue }) => c.queen.delete(queue)]]) {
         it(`is told that its partition was ${how}, and then gets every new message`, async () => {
             const place = await storedPlace();
             await remove(place);

@@ -44,3 +44,7 @@ export const sweepPartitions = async (instance, queue) => Number(await instance.
     update queen.log_partitions set last_write_at = now() - interval '1 minute' where id in ${partitionsOf(queue)};
     do 'begin perform queen.log_sweep_v1(500, 1000); end';
     select count(*) from queen.queues q, queen.log_active_v1(q.id) where q.name = ${literal(queue)}`));
+
+/* Whether the cleanup's record of this partition exists. */
+export const isRetired = async (instance, partitionId) =>
+    await instance.psql(`select count(*) from queen.retired_partitions where id = ${literal(partitionId)}`) !== '0';

@@ -4,7 +4,7 @@ import { literal } from './sql.mjs';
 
 /** The segments of some partitions. `time` is in microseconds, and `end` is exclusive. */
 export const sizedSegments = (instance, partitionIds) => rowsOf(instance, `
-    select partition_id as "partitionId", end_offset + 1 as "end", length(blob) as bytes, (extract(epoch from created_at) * 1000000)::bigint as time
+    select partition_id as "partitionId", end_offset + 1 as "end", length(blob) as bytes, end_offset = base_offset as "isSingle", (extract(epoch from created_at) * 1000000)::bigint as time
     from queen.log_segments where partition_id = any (${literal(`{${partitionIds}}`)}) order by base_offset`);
 
 /** Runs a round of the size limits, as if a second had passed since the last. */

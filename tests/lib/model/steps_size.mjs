@@ -20,7 +20,8 @@ async function segmentsOf(t) {
     return (await sizedSegments(instanceOf(t), [...logs.keys()])).map((segment) => ({ ...segment, log: logs.get(segment.partitionId) }));
 }
 
-/* Segments of the same time go in any order, so the limit never falls between them. */
+/* Segments of the same time go in any order, so the limit never falls between them. A message that exceeds the limit
+ * goes out of order, so such a limit is lowered until it deletes everything. */
 function someLimit(t, segments, keepLast) {
     const [choice, isExact] = [t.random.below(10), t.random.chance(0.5)];
     const candidates = deletable(segments, keepLast);
@@ -28,7 +29,8 @@ function someLimit(t, segments, keepLast) {
     const last = candidates[Math.ceil(candidates.length * choice / 10) - 1];
     const deleted = candidates.filter(({ time }) => time <= last?.time);
     const isAlone = deleted.filter(({ time }) => time === last.time).length === 1;
-    return Math.max(bytesOf(segments) - bytesOf(deleted) + (isAlone && !isExact ? last.bytes - 1 : 0), 1);
+    const limit = Math.max(bytesOf(segments) - bytesOf(deleted) + (isAlone && !isExact ? last.bytes - 1 : 0), 1);
+    return segments.some(({ isSingle, bytes }) => isSingle && bytes > limit) ? 1 : limit;
 }
 
 async function limitSize(t) {
