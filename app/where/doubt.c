@@ -1,4 +1,4 @@
-/* Respells each step as its author probably meant it, and warns if that differs. */
+/* Respells each step as its author probably meant it, and refuses it if that differs. */
 #include "where/doubt.h"
 
 #include "where/condition.h"
@@ -117,71 +117,86 @@ static void step_respell(struct slice step, struct respelling *meant)
         meant->limit = "there are no casts";
 }
 
-void doubt_field(const char *option, const struct field *field)
+/* Appends the step as it was probably meant, and returns whether that differs. */
+static bool step_differs(struct slice step, struct respelling *meant)
+{
+    struct buf visible = {0};
+    size_t dot = meant->path.n;
+    step_respell(step_visible(step, meant, &visible), meant);
+    buf_free(&visible);
+    return meant->path.n != dot + 1 + step.n ||
+           memcmp(meant->path.p + dot + 1, step.p, step.n) != 0;
+}
+
+bool doubt_step(struct slice step)
 {
     struct respelling meant = {0};
-    struct buf visible = {0};
+    BUF_PUT_LITERAL(&meant.path, "data");
+    bool differs = step_differs(step, &meant);
+    buf_free(&meant.path);
+    return differs;
+}
+
+bool doubt_field(const struct field *field, struct err *err)
+{
+    struct respelling meant = {0};
     const struct slice *odd = NULL; /* the first step that is spelled differently */
     uint32_t invisible = 0;
     buf_put_slice(&meant.path, slice_of(field_root_name(field)));
-    for (const struct slice *step = field->steps; step < field->steps + field->step_count; step++) {
-        size_t dot = meant.path.n;
-        buf_clear(&visible);
-        step_respell(step_visible(*step, &meant, &visible), &meant);
-        bool same = meant.path.n == dot + 1 + step->n &&
-                    memcmp(meant.path.p + dot + 1, step->p, step->n) == 0;
-        if (!same && odd == NULL) {
-            odd = step;
+    for (size_t i = 0; i < field->step_count; i++) {
+        if (step_differs(field->steps[i], &meant) && !field->is_quoted[i] && odd == NULL) {
+            odd = &field->steps[i];
             invisible = meant.invisible;
         }
     }
     struct slice path = buf_slice(&meant.path);
     if (invisible != 0)
-        input_warn("%s: the step \"%.*s\" holds the invisible character U+%04X; you may mean %.*s",
-                   option, INPUT_QUOTE(*odd), (unsigned)invisible, INPUT_QUOTE(path));
+        (void)err_set(err, "the step \"%.*s\" holds the invisible character U+%04X; write %.*s",
+                      INPUT_QUOTE(*odd), (unsigned)invisible, INPUT_QUOTE(path));
     else if (odd != NULL)
-        input_warn("%s: the step \"%.*s\" is read as a plain key%s%s; you may mean %.*s", option,
-                   INPUT_QUOTE(*odd), meant.limit != NULL ? ", and " : "",
-                   meant.limit != NULL ? meant.limit : "", INPUT_QUOTE(path));
+        (void)err_set(err, "the step \"%.*s\" would be read as a plain key%s%s; write %.*s",
+                      INPUT_QUOTE(*odd), meant.limit != NULL ? ", and " : "",
+                      meant.limit != NULL ? meant.limit : "", INPUT_QUOTE(path));
     buf_free(&meant.path);
-    buf_free(&visible);
+    return odd == NULL;
 }
 
-/* The other comparisons of text with another type are refused. */
-static void doubt_comparison(const char *option, const struct condition *condition)
+/* The parser refuses the other comparisons of text with another type. */
+static bool doubt_comparison(const struct condition *condition, struct err *err)
 {
     const struct field *field = &condition->field;
     if (field->root == FIELD_DATA || condition->operands.count == 0)
-        return;
+        return true;
     bool is_header = field->root == FIELD_HEADERS;
     const char *root = is_header ? "headers." : field_root_name(field);
     struct slice name = is_header ? field->steps[0] : SLICE_LITERAL("");
     struct where_value value = condition->operands.first->value;
     bool by_order = condition->op >= OP_LESS && condition->op <= OP_GREATER_OR_EQUAL;
     if (value.type != JSON_STRING)
-        input_warn("%s: %s%.*s is text, so it always differs from %.*s; you may mean != '%.*s'",
-                   option, root, INPUT_QUOTE(name), INPUT_QUOTE(value.text),
-                   INPUT_QUOTE(value.text));
-    else if (by_order && (is_header || text_is_digits(value.text)))
-        input_warn("%s: %s%.*s is text, so %s compares bytes, and '10' is less than '5'; for "
+        return err_set(err, "%s%.*s is text, so it always differs from %.*s; write != '%.*s'", root,
+                       INPUT_QUOTE(name), INPUT_QUOTE(value.text), INPUT_QUOTE(value.text));
+    if (by_order && (is_header || text_is_digits(value.text)))
+        input_warn("where: %s%.*s is text, so %s compares bytes, and '10' is less than '5'; for "
                    "numbers, list the values with in, or compare a field of data",
-                   option, root, INPUT_QUOTE(name), condition_op_name(condition));
+                   root, INPUT_QUOTE(name), condition_op_name(condition));
+    return true;
 }
 
 /* In SQL and other languages, an array contains another if it has all of its elements. */
-static void doubt_containment(const char *option, const struct condition *condition)
+static void doubt_containment(const struct condition *condition)
 {
     if (condition->op == OP_CONTAINS && condition->operands.first->value.type == JSON_ARRAY)
-        input_warn("%s: contains looks for one element that equals the whole array; for several "
-                   "elements, join one contains for each with and or or",
-                   option);
+        input_warn("where: contains looks for one element that equals the whole array; for several "
+                   "elements, join one contains for each with and or or");
 }
 
-void doubt_where(const char *option, const struct where *where)
+bool doubt_where(const struct where *where, struct err *err)
 {
     for (size_t i = 0; i < where->count; i++) {
-        doubt_field(option, &where->conditions[i].field);
-        doubt_comparison(option, &where->conditions[i]);
-        doubt_containment(option, &where->conditions[i]);
+        const struct condition *condition = &where->conditions[i];
+        if (!doubt_field(&condition->field, err) || !doubt_comparison(condition, err))
+            return false;
+        doubt_containment(condition);
     }
+    return true;
 }

@@ -23,6 +23,7 @@ struct field {
     enum field_root root;
     size_t step_count;
     struct slice steps[FIELD_MAX_STEPS]; /* a header's name is one step */
+    bool is_quoted[FIELD_MAX_STEPS];     /* in the text form, so the step is meant literally */
 };
 
 /* Reads a field in which only dots have a meaning: spaces and quotes are part of a step. The steps

@@ -84,12 +84,14 @@ static bool field_read(struct parser *parser, struct field *field)
     while (parser_take(parser, ".")) {
         struct slice step = {0};
         parser->token = parser->p;
-        if (!parser_at(parser, "'\""))
+        bool is_quoted = parser_at(parser, "'\"");
+        if (!is_quoted)
             step = word_read(parser, field->root == FIELD_HEADERS ? "." : "");
         else if (!string_read(parser, &step))
             return false;
         if (!field_add_step(field, step, parser->arena, parser->err))
             return false;
+        field->is_quoted[field->step_count - 1] = is_quoted;
     }
     return field_end(field, parser->err);
 }

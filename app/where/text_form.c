@@ -2,6 +2,7 @@
 #include "where/text_form.h"
 
 #include "where/clause.h"
+#include "where/doubt.h"
 
 bool text_form_is_bare(char byte)
 {
@@ -32,7 +33,8 @@ static void field_write(const struct field *field, struct buf *out)
     buf_put_slice(out, slice_of(field_root_name(field)));
     for (size_t i = 0; i < field->step_count; i++) {
         buf_putc(out, '.');
-        if (field->root == FIELD_HEADERS || step_is_bare(field->steps[i]))
+        bool keeps_quotes = field->is_quoted[i] && doubt_step(field->steps[i]);
+        if (field->root == FIELD_HEADERS || (step_is_bare(field->steps[i]) && !keeps_quotes))
             buf_put_slice(out, field->steps[i]);
         else
             string_write(field->steps[i], out);

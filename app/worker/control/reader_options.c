@@ -20,17 +20,26 @@ static bool fault_set(struct reader_fault *fault, const char *code)
     return false;
 }
 
+/* Blank text is more likely an unset variable than the wish for no condition. Queen MQ's Python
+ * library sends an empty list for that. */
+static bool condition_check(struct json_value value, const struct where *where, struct err *err)
+{
+    if (value.type == JSON_STRING && where->count == 0)
+        return err_set(err, "the text is empty; for no condition, send null");
+    return doubt_where(where, err);
+}
+
 /* The text is empty if there is no condition. */
 static bool condition_read(struct arena *arena, struct json_value value, struct slice *text,
                            struct reader_fault *fault)
 {
     struct where where;
     struct buf written = {0};
-    if (!where_parse(value, arena, &where, &fault->text)) {
+    if (!where_parse(value, arena, &where, &fault->text) ||
+        !condition_check(value, &where, &fault->text)) {
         (void)err_prefix(&fault->text, "where");
         return fault_set(fault, "bad_where");
     }
-    doubt_where("where", &where);
     where_write(&where, &written);
     *text = payload_keep(arena, &written);
     return true;
@@ -125,13 +134,16 @@ static bool where_option_write(struct arena *arena, struct json_value where, str
 }
 
 /* SQL refuses a value that is no path. */
-static void partition_by_doubt(struct arena *arena, struct json_value value)
+static bool partition_by_check(struct arena *arena, struct json_value value,
+                               struct reader_fault *fault)
 {
     struct field field;
-    struct err err;
-    if (value.type == JSON_STRING &&
-        field_parse(json_string_bytes(value, arena), arena, &field, &err))
-        doubt_field("partitionBy", &field);
+    if (value.type != JSON_STRING ||
+        !field_parse(json_string_bytes(value, arena), arena, &field, NULL) ||
+        doubt_field(&field, &fault->text))
+        return true;
+    (void)err_prefix(&fault->text, "partitionBy");
+    return fault_set(fault, "bad_where");
 }
 
 bool reader_options_check(struct request *r, struct json_value *options, struct reader_fault *fault)
@@ -146,7 +158,7 @@ bool reader_options_check(struct request *r, struct json_value *options, struct 
         bool is_from = slice_is(name, "from"), is_where = slice_is(name, "where");
         found |= is_from || is_where;
         if (slice_is(name, "partitionBy"))
-            partition_by_doubt(arena, value);
+            valid = partition_by_check(arena, value, fault);
         buf_putc(&out, out.n == 0 ? '{' : ',');
         buf_put_slice(&out, key.raw);
         buf_putc(&out, ':');

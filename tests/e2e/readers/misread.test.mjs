@@ -1,7 +1,9 @@
-// Paths and conditions that keep their literal meaning, but get a warning.
+// Paths and conditions that would not mean what their author thinks.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
+import { storeReaderOptions } from '../../lib/internals/readers.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
+import { copies, idsByPartition, newQueue, pushEvents } from '../../lib/readers.mjs';
 
 describe('a condition that may be misread', () => {
     const c = useQueen();
@@ -13,6 +15,12 @@ describe('a condition that may be misread', () => {
         return answer.rawHeaders.filter((text) => /^(where|partitionBy): /.test(text)).join('\n');
     }
     const configure = async (options) => doubts(await c.queen.post('/api/v1/configure', { queue: unique(), options: { from: source, ...options } }));
+
+    function refusal(answer) {
+        assert.equal(answer.status, 400, answer.text);
+        return answer.json.error;
+    }
+    const refused = async (options) => refusal(await c.queen.post('/api/v1/configure', { queue: unique(), options: { from: source, ...options } }));
 
     const SPELLINGS = [
         ['data.items[0].sku', 'data.items.0.sku'],
@@ -31,26 +39,52 @@ describe('a condition that may be misread', () => {
         ['data.total ', 'data.total', /invisible character U\+0020/],
     ];
 
-    it('gets the right spelling of its path, in a list and in partitionBy', async () => {
+    it('is refused with the right spelling of its path, in a list and in partitionBy', async () => {
         for (const [path, meant, reason = /plain key/] of SPELLINGS)
             for (const [option, value] of [['where', [[path, 'exists']]], ['partitionBy', path]]) {
-                const warning = await configure({ [option]: value });
-                assert.ok(warning.startsWith(option) && warning.endsWith(`you may mean ${meant}`), `${path}: ${warning}`);
-                assert.match(warning, reason);
+                const text = await refused({ [option]: value });
+                assert.ok(text.startsWith(option) && text.includes(`; write ${meant}`), `${path}: ${text}`);
+                assert.match(text, reason);
             }
     });
 
-    it('gets it in the text form, for one source, and in a queue file', async () => {
+    it('is refused in the text form, for one source, and in a queue file', async () => {
         const where = 'data.n > 1 and data.amount::int > 5';
-        assert.match(await configure({ where }), /you may mean data.amount$/);
-        assert.match(await configure({ from: [{ queue: source, where }] }), /you may mean data.amount$/);
+        assert.match(await refused({ where }), /write data.amount\b/);
+        assert.match(await refused({ from: [{ queue: source, where }] }), /write data.amount\b/);
         const file = { queues: { [unique()]: { options: { from: source, where } } } };
-        assert.match(doubts(await c.queen.post('/api/v1/apply', file)), /you may mean data.amount$/);
+        assert.match(refusal(await c.queen.post('/api/v1/apply', file)), /write data.amount\b/);
+    });
+
+    it('is refused if it is empty, and the filter stays', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { from: source, where: 'data = 1' });
+        for (const where of ['', ' \n'])
+            for (const options of [{ from: source, where }, { from: [{ queue: source, where }] }]) {
+                assert.match(refusal(await c.queen.post('/api/v1/configure', { queue, options })), /is empty.*null/);
+                assert.match(refusal(await c.queen.post('/api/v1/apply', { queues: { [queue]: { options } } })), /is empty.*null/);
+            }
+        assert.equal((await c.queen.configure(queue, {})).options.where, 'data = 1');
+        assert.equal((await c.queen.configure(queue, { where: [] })).options.where, undefined, "Queen MQ's Python library sends this for none");
+    });
+
+    it('can name such a key in quotes, which the answer keeps', async () => {
+        const where = "data.'items[0]'.'a::b' = 1 and data.'*' exists";
+        assert.equal((await c.queen.configure(unique(), { from: source, where })).options.where, where);
+    });
+
+    it('keeps its literal meaning if it is stored, also through a change of another option', async () => {
+        const from = await newQueue(c.queen), reader = await newQueue(c.queen, { from });
+        await storeReaderOptions(c.instance, reader, { where: 'data.n::int = 1 and headers.kind != 0', partitionBy: 'data.to[0]' });
+        await c.queen.configure(reader, { leaseTime: 7 });
+        await c.queen.pushItems([{ queue: from, transactionId: 'yes', headers: { kind: '0' }, payload: { 'n::int': 1, 'to[0]': 'x' } }]);
+        await pushEvents(c.queen, from, [['no', { n: 1 }]]);
+        assert.deepEqual(idsByPartition(await copies(c.queen, reader, from)), { x: ['yes'] });
     });
 
     it('is told that a header is text', async () => {
-        assert.match(await configure({ where: 'headers.priority != 0' }), /headers.priority is text.* you may mean != '0'/);
-        assert.match(await configure({ where: [['partition', '!=', 7]] }), /partition is text.* you may mean != '7'/);
+        assert.match(await refused({ where: 'headers.priority != 0' }), /headers.priority is text.* write != '0'/);
+        assert.match(await refused({ where: [['partition', '!=', 7]] }), /partition is text.* write != '7'/);
         assert.match(await configure({ where: "headers.priority > '5'" }), /headers.priority is text, so > compares bytes/);
     });
 
