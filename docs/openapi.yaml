@@ -1228,7 +1228,7 @@ paths:
 
         With `from`, the queue also receives copies of other queues' messages. A call that sends `from` and chooses no retention keeps the queue's own,
         or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `partitionBy` and `start` are ignored with a warning.
-        The call also warns if a reader can merge ids and `dedupBy` was never set, if it removes a source that has a lag, and if `start` cannot apply to a source that is listed already.
+        The call also warns if `start` cannot apply to a source that is listed already.
 
         | Status and `code` | Cause |
         |---|---|
@@ -1711,7 +1711,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_duplicates, reader_empty, reader_left_out, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_empty, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -6828,7 +6828,7 @@ components:
         where: {$ref: '#/components/schemas/Conditions'} # For the sources that have none of their own.
         partitionBy: {type: string, maxLength: 1024, pattern: '^(same|data(\.[^.\x00]+){1,16}|headers\.[A-Za-z0-9._-]{1,64})$'}
         start: {type: string, enum: [now, all]}
-        dedupBy: {type: string, enum: [transactionId, message], description: 'With message, the transactionId of a reader''s copy is ID~MESSAGEID, so that messages with the same id all arrive.'}
+        dedupBy: {type: string, enum: [transactionId, message], description: 'Without it, a copy whose transactionId is taken gets ID~MESSAGEID. With message, every copy does. With transactionId, such a match gets no copy.'}
         sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
@@ -7582,14 +7582,13 @@ components:
         matched: {type: integer, description: 'Those that met the condition, with or without a copy.'}
     QueueRouteLink:
       type: object
-      required: [queue, where, oldestUnconsumedAt, lag, duplicates, leftOut, obstacle, obstacleDetail]
+      required: [queue, where, oldestUnconsumedAt, lag, duplicates, obstacle, obstacleDetail]
       properties:
         queue: {type: string, description: The source or the reader.}
         where: {type: [string, 'null']}
         oldestUnconsumedAt: {type: [string, 'null'], format: date-time, description: When the oldest message that the reader has not read was pushed.}
         lag: {type: integer, description: 'The messages that it has not read, whether or not they match.'}
         duplicates: {type: integer, description: Matches that the reader dropped as duplicates.}
-        leftOut: {type: integer, description: Matches for which partitionBy named no partition.}
         obstacle: {$ref: '#/components/schemas/ReaderObstacle'}
         obstacleDetail: {type: [string, 'null'], description: The keeper's error. Null if the token may not see the source.}
     Group:

@@ -65,7 +65,7 @@ create table queen.queues (
     reads_where text,                                 -- the conditions of the sources that have none of their own
     reads_partition_by text,                          -- same, data.PATH or headers.NAME
     reads_start text,                                 -- now or all
-    reads_dedup_by text,                              -- transactionId or message; NULL = nobody has chosen. It outlasts reads_from.
+    reads_dedup_by text,                              -- transactionId or message; NULL = only a taken id is extended. It outlasts reads_from.
     retention_bytes bigint,                           -- of its segments; 0 = no limit
     primary key (id),
     unique (name)
@@ -306,22 +306,35 @@ create trigger group_changed after delete or update of id, sought_at on log_grou
 
 -- A reading queue's place in one of its sources (functions/readers/README.md).
 create table queen.queue_sources (
-    group_id bigint not null,                  -- log_groups.id, in the source
+    group_id bigint not null,                   -- log_groups.id, in the source
     reader_id uuid not null,
     source_id uuid not null,
-    duplicates bigint not null default 0,      -- matches that the reader's dedup window dropped
-    left_out bigint not null default 0,        -- matches for which partitionBy named no partition
-    obstacle text,                             -- why a keeper last failed to copy (reader_obstacle_v1)
+    duplicates bigint not null default 0,       -- matches that the reader's dedup window dropped
+    obstacle text,                              -- why a keeper last failed to copy (reader_obstacle_v1)
     obstacle_detail text,
     obstacle_at timestamptz,
-    condition_version int not null default 0,  -- rises with each change of the condition
-    merged_at timestamptz,                     -- when a match was last dropped for its transaction id alone
+    condition_version int not null default 0,   -- rises with each change of the condition
+    is_leaving boolean not null default false,  -- the source is no longer listed, but has messages from the time when it was
     primary key (group_id),
     unique (reader_id, source_id),
     foreign key (reader_id) references queues(id) on delete cascade,
     foreign key (source_id) references queues(id) on delete cascade
 );
 create index queue_sources_source on queue_sources (source_id);
+
+-- The earlier options of a reading queue, for a source's backlog (functions/readers/README.md).
+create table queen.reader_rules (
+    group_id bigint not null,
+    until_epoch bigint not null,       -- it judges the segments below this epoch that no earlier rule judges
+    copies boolean not null,           -- false = the source was not listed
+    condition text,
+    condition_version int not null,    -- as in queue_sources
+    partition_by text,                 -- NULL = no field names the partition
+    keeps_partition boolean not null,  -- as reader_keeps_partition_v1
+    dedup_by text,
+    primary key (group_id, until_epoch),
+    foreign key (group_id) references queue_sources(group_id) on delete cascade
+);
 
 -- A queue from which a reader may hold copies, also after the intake has ended (functions/erase/README.md).
 create table queen.reader_origins (

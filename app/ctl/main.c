@@ -216,7 +216,6 @@ static const struct command commands[] = {
      "Show or set a queue's options.\n"
      "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
      "To copy from other queues: from=orders,refunds where='data.total >= 1000'.\n"
-     "With dedupBy=message, messages that share a transactionId all arrive.\n"
      "The value null restores the default. --override changes a protected queue.",
      remote_command},
     {TASK_QUEUES, "export", "[QUEUE...]",

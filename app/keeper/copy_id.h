@@ -1,4 +1,4 @@
-/* The transaction id of a copy in a reading queue whose option dedupBy is "message". */
+/* The transaction id of a copy in a reading queue, if its own is taken or dedupBy is "message". */
 #ifndef KEEPER_COPY_ID_H
 #define KEEPER_COPY_ID_H
 
@@ -8,5 +8,7 @@
 /* ID~MESSAGEID, with ID cut between two characters if the whole would be too long. An id that ends
  * so already is that of a copy, and stays. The result is in the arena, or is `id` itself. */
 struct slice copy_id_make(struct arena *arena, struct slice id, const struct uuid *message_id);
+
+bool copy_id_is_extended(struct slice id, const struct uuid *message_id);
 
 #endif

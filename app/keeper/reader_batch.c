@@ -11,7 +11,8 @@
 
 #include <inttypes.h>
 
-/* The columns of READER_CLAIM_COLUMNS. Those from CLAIM_READER on are in the last row. */
+/* The columns of READER_CLAIM_COLUMNS. Those from CLAIM_READER on are in the last row, and those
+ * from CLAIM_UNTIL_EPOCH on also in that of a segment with an earlier rule. */
 enum {
     CLAIM_PARTITION_ID,
     CLAIM_PARTITION,
@@ -22,30 +23,41 @@ enum {
     CLAIM_BLOB,
     CLAIM_READER,
     CLAIM_SOURCE,
-    CLAIM_CONDITION,
-    CLAIM_PARTITION_BY,
     CLAIM_SPREAD,
-    CLAIM_KEEPS_PARTITION,
     CLAIM_DEDUPS,
     CLAIM_ENCRYPTS,
     CLAIM_ROOM,
     CLAIM_HAS_MORE,
     CLAIM_REACHED,
-    CLAIM_DEDUPS_BY_MESSAGE,
+    CLAIM_UNTIL_EPOCH,
+    CLAIM_COPIES,
+    CLAIM_CONDITION,
     CLAIM_CONDITION_VERSION,
+    CLAIM_PARTITION_BY,
+    CLAIM_KEEPS_PARTITION,
+    CLAIM_DEDUP_BY,
 };
 
 #define OBSTACLE_FULL       "full"
 #define OBSTACLE_NO_KEY     "no_key"
 #define OBSTACLE_UNREADABLE "unreadable"
 
+/* The options that held when a message was stored. */
+struct rule {
+    struct arena arena;
+    int64_t until_epoch; /* 0 = they are the current ones */
+    struct where where;
+    struct field partition_by;
+    bool is_valid, copies, counts, has_partition_by, keeps_partition;
+    bool merges, extends_ids; /* dedupBy is transactionId, or message */
+};
+
 struct judge {
     struct reader_batch *batch;
     struct cipher *cipher;
     struct slice reader; /* its stored name */
-    struct where where;
-    struct field partition_by;
-    bool has_partition_by, keeps_partition, dedups, dedups_by_message, encrypts;
+    struct rule rule;
+    bool dedups, encrypts;
     int32_t spread;
     size_t room;                  /* for copies */
     struct where_message message; /* the one that is being judged */
@@ -62,24 +74,48 @@ static bool judge_stop(struct judge *judge, const char *obstacle, int64_t offset
                    cause->text, SLICE_ARGS(judge->message.partition));
 }
 
-static bool judge_read_rules(struct judge *judge, const PGresult *r, int row, struct err *err)
+static void judge_read_reader(struct judge *judge, const PGresult *r, int row)
 {
-    struct arena *arena = &judge->batch->copies.arena;
     judge->reader = pg_get_bytes(r, row, CLAIM_READER);
     judge->message.queue = pg_get_bytes(r, row, CLAIM_SOURCE);
     judge->spread = pg_get_int4(r, row, CLAIM_SPREAD);
     judge->room = (size_t)pg_get_int4(r, row, CLAIM_ROOM);
-    judge->keeps_partition = pg_get_bool(r, row, CLAIM_KEEPS_PARTITION);
     judge->dedups = pg_get_bool(r, row, CLAIM_DEDUPS);
-    judge->dedups_by_message = pg_get_bool(r, row, CLAIM_DEDUPS_BY_MESSAGE);
     judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS);
-    judge->has_partition_by = !pg_is_null(r, row, CLAIM_PARTITION_BY);
-    if (judge->has_partition_by &&
-        !field_parse(pg_get_bytes(r, row, CLAIM_PARTITION_BY), arena, &judge->partition_by, err))
+}
+
+static bool rule_read(struct rule *rule, const PGresult *r, int row, struct err *err)
+{
+    struct slice dedup_by = pg_get_bytes_or_empty(r, row, CLAIM_DEDUP_BY);
+    rule->merges = slice_is(dedup_by, "transactionId");
+    rule->extends_ids = slice_is(dedup_by, "message");
+    rule->copies = pg_get_bool(r, row, CLAIM_COPIES);
+    rule->keeps_partition = pg_get_bool(r, row, CLAIM_KEEPS_PARTITION);
+    rule->has_partition_by = !pg_is_null(r, row, CLAIM_PARTITION_BY);
+    if (rule->has_partition_by && !field_parse(pg_get_bytes(r, row, CLAIM_PARTITION_BY),
+                                               &rule->arena, &rule->partition_by, err))
         return err_prefix(err, "partitionBy");
-    return where_parse_text(pg_get_bytes_or_empty(r, row, CLAIM_CONDITION), arena, &judge->where,
-                            err) ||
+    return where_parse_text(pg_get_bytes_or_empty(r, row, CLAIM_CONDITION), &rule->arena,
+                            &rule->where, err) ||
            err_prefix(err, "where");
+}
+
+/* Sets judge->rule to that of the segment in a row. Call it for each row in turn. */
+static void judge_choose_rule(struct judge *judge, const PGresult *r, int row)
+{
+    struct rule *rule = &judge->rule;
+    bool is_current = pg_is_null(r, row, CLAIM_UNTIL_EPOCH);
+    int64_t until_epoch = is_current ? 0 : pg_get_int8(r, row, CLAIM_UNTIL_EPOCH);
+    if (row > 0 && until_epoch == rule->until_epoch)
+        return;
+    int rule_row = is_current ? PQntuples(r) - 1 : row;
+    arena_free(&rule->arena);
+    rule->until_epoch = until_epoch;
+    rule->counts =
+        pg_get_int4(r, rule_row, CLAIM_CONDITION_VERSION) == judge->batch->condition_version;
+    rule->is_valid = rule_read(rule, r, rule_row, &judge->batch->detail);
+    if (!rule->is_valid)
+        judge->batch->obstacle = OBSTACLE_UNREADABLE;
 }
 
 /* Sets the data of judge->message. */
@@ -101,13 +137,16 @@ static bool judge_open(struct judge *judge, const struct payload *payload, int64
     return true;
 }
 
-/* The partition as a client would name it. False if partitionBy leaves the message out. */
-static bool judge_name_partition(struct judge *judge, struct slice *name)
+/* The partition as a client would name it. */
+static struct slice judge_name_partition(struct judge *judge)
 {
-    *name = judge->keeps_partition ? judge->message.partition : SLICE_LITERAL(DEFAULT_PARTITION);
-    return !judge->has_partition_by ||
-           (field_partition(&judge->partition_by, &judge->message, &judge->scratch, name) &&
-            name->n <= NAME_MAX_BYTES);
+    const struct rule *rule = &judge->rule;
+    struct slice name;
+    if (!rule->has_partition_by)
+        return rule->keeps_partition ? judge->message.partition : SLICE_LITERAL(DEFAULT_PARTITION);
+    bool is_named = field_partition(&rule->partition_by, &judge->message, &judge->scratch, &name) &&
+                    name.n <= NAME_MAX_BYTES;
+    return is_named ? name : judge->message.partition;
 }
 
 /* Valid until the next call. */
@@ -129,8 +168,9 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
 {
     struct reader_batch *batch = judge->batch;
     struct payload payload;
-    struct slice partition;
     struct err cause;
+    if (!judge->rule.copies)
+        return true;
     payload_open(frame, &payload);
     if (payload.content.n == 0)
         payload.content = SLICE_LITERAL("null");
@@ -138,12 +178,8 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
     judge->message.headers = payload.attributes.headers;
     if (!judge_open(judge, &payload, offset))
         return false;
-    if (!where_holds(&judge->where, &judge->message, &judge->scratch))
+    if (!where_holds(&judge->rule.where, &judge->message, &judge->scratch))
         return true;
-    if (!judge_name_partition(judge, &partition)) {
-        batch->left_out++;
-        return true;
-    }
     if (judge->encrypts && judge->cipher == NULL) {
         (void)err_set(&cause, "a host lacks the key to encrypt the copy");
         return judge_stop(judge, OBSTACLE_NO_KEY, offset, &cause);
@@ -155,9 +191,10 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
         return false;
     }
     struct slice id = frame->transaction_id;
-    if (judge->dedups_by_message)
+    if (judge->rule.extends_ids)
         id = copy_id_make(&judge->scratch, id, &frame->message_id);
     struct txn_hash hash = txn_hash_of(id);
+    struct slice partition = judge_name_partition(judge);
     struct spool_record copy = {
         .message_id = frame->message_id,
         .queue = judge->reader,
@@ -165,10 +202,11 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
             spread_partition(&judge->scratch, partition_label(partition), judge->spread, &hash),
         .transaction_id = id,
         .payload = judge_pack(judge, &payload)};
-    if (!judge->dedups)
+    if (judge->dedups)
+        reader_ids_add(&batch->ids, copy, judge->rule.merges);
+    else
         spool_batch_append(&batch->copies, &copy);
-    else if (!spool_batch_add(&batch->copies, &copy))
-        batch->duplicates++;
+    batch->matched += judge->rule.counts;
     return true;
 }
 
@@ -195,6 +233,7 @@ static bool judge_segment(struct judge *judge, const PGresult *r, int row,
         ack->end = offset;
         ack->judged++;
         judge->batch->judged++;
+        judge->batch->counted += judge->rule.counts && judge->rule.copies;
     }
     if (offset >= first + pg_get_int4(r, row, CLAIM_TAKE))
         return true;
@@ -217,17 +256,18 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
                         struct segment_unpacker *unpacker, struct cipher *cipher)
 {
     int segments = PQntuples(claim) - 1;
-    if (segments < 0)
+    if (segments < 0) {
+        batch->has_more = true;
         return;
+    }
     batch->is_full = pg_get_int4(claim, segments, CLAIM_ROOM) == 0;
     batch->has_more = pg_get_bool(claim, segments, CLAIM_HAS_MORE);
     batch->reached = pg_get_int8(claim, segments, CLAIM_REACHED);
     batch->condition_version = pg_get_int4(claim, segments, CLAIM_CONDITION_VERSION);
     batch->acks = arena_zarray(&batch->copies.arena, (size_t)segments + 1, sizeof *batch->acks);
     struct judge judge = {.batch = batch, .cipher = cipher};
-    bool has_rules = judge_read_rules(&judge, claim, segments, &batch->detail);
-    if (!has_rules)
-        batch->obstacle = OBSTACLE_UNREADABLE;
+    judge_read_reader(&judge, claim, segments);
+    reader_ids_init(&batch->ids, &batch->copies, judge.room);
 
     struct reader_ack *ack = NULL;
     bool goes_on = false;
@@ -236,20 +276,16 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
         if (ack == NULL || !uuid_equal(&id, &ack->partition_id)) {
             ack = &batch->acks[batch->ack_count++];
             ack->partition_id = id;
-            goes_on = has_rules && !batch->is_full;
+            goes_on = !batch->is_full;
         }
-        goes_on = goes_on && judge_segment(&judge, claim, row, unpacker, ack);
+        judge_choose_rule(&judge, claim, row);
+        goes_on =
+            goes_on && judge.rule.is_valid && judge_segment(&judge, claim, row, unpacker, ack);
     }
+    arena_free(&judge.rule.arena);
     buf_free(&judge.plain);
     buf_free(&judge.stored);
     batch_sort_acks(batch);
-}
-
-void reader_batch_drop_duplicates(struct reader_batch *batch, size_t segment, const PGresult *r,
-                                  int row)
-{
-    batch->duplicates += (int64_t)store_row_duplicates(r, row);
-    spool_segment_drop_duplicates(batch->copies.segments[segment], r, row);
 }
 
 size_t reader_batch_view(struct reader_batch *batch)

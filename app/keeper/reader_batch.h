@@ -3,13 +3,13 @@
 #ifndef KEEPER_READER_BATCH_H
 #define KEEPER_READER_BATCH_H
 
-#include "keeper/spool_batch.h"
+#include "keeper/reader_ids.h"
 
 /* What reader_batch_judge() reads of reader_claim_v1. */
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
-    " condition, partition_by, spread, keeps_partition, dedups, encrypts, room,"                   \
-    " has_more, reached, dedups_by_message, condition_version"
+    " spread, dedups, encrypts, room, has_more, reached, until_epoch, copies, condition,"          \
+    " condition_version, partition_by, keeps_partition, dedup_by"
 
 /* A leased partition of the source. */
 struct reader_ack {
@@ -21,15 +21,16 @@ struct reader_ack {
 /* Zero-initialise to start. */
 struct reader_batch {
     struct spool_batch copies;
+    struct reader_ids ids;   /* of the copies */
     struct reader_ack *acks; /* in the arena of the copies */
     size_t ack_count;
     size_t acked_count;        /* the first of them, in which messages were judged */
     int32_t judged;            /* messages */
-    int32_t condition_version; /* of the condition that judged them */
-    int64_t duplicates, left_out;
-    bool is_full;    /* the reader has no room for another copy */
-    bool has_more;   /* another claim may get more at once */
-    int64_t reached; /* where the next claim goes on in the work list */
+    int32_t condition_version; /* of the current condition */
+    int32_t counted, matched;  /* messages that it has judged, and its matches */
+    bool is_full;              /* the reader has no room for another copy */
+    bool has_more;             /* another claim may get more at once */
+    int64_t reached;           /* where the next claim goes on in the work list */
     /* Why some messages were not judged, as reader_obstacle_v1 takes it; NULL = all were. */
     const char *obstacle;
     struct err detail;
@@ -38,11 +39,6 @@ struct reader_batch {
 /* Fills an empty batch from the result of a claim. cipher may be NULL. */
 void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
                         struct segment_unpacker *unpacker, struct cipher *cipher);
-
-/* Takes out the copies that a row of the commit names as duplicates. Call
- * reader_batch_view() before the next commit. */
-void reader_batch_drop_duplicates(struct reader_batch *batch, size_t segment, const PGresult *r,
-                                  int row);
 
 /* Sets copies.views to the segments that have copies, and returns their number. */
 size_t reader_batch_view(struct reader_batch *batch);

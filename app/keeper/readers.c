@@ -64,10 +64,14 @@ PG_STATEMENT(claim_statement, "reader_claim",
 PG_STATEMENT(commit_statement, "reader_commit",
              "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
              ", p_group_id => $18, p_lease => $19, p_partition_ids => $20, p_ends => $21,"
-             " p_judged => $22, p_duplicates => $23, p_left_out => $24,"
-             " p_condition_version => $25)",
+             " p_judged => $22, p_duplicates => $23, p_counted => $24, p_matched => $25,"
+             " p_condition_version => $26)",
              STORE_TYPES, PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT8,
-             PG_INT8, PG_INT4);
+             PG_INT4, PG_INT4, PG_INT4);
+
+PG_STATEMENT(holders_statement, "reader_holders",
+             "select " READER_HOLDER_COLUMNS " from queen.reader_holders_v1($1, $2, $3)",
+             PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4);
 
 PG_STATEMENT(return_statement, "reader_return",
              "select from queen.reader_return_v1($1, $2, $3, nullif($4, ''), nullif($5, ''))",
@@ -133,13 +137,14 @@ static void commit_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_UUID, batch->acked_count, &batch->acks[i].partition_id);
     PG_ARRAY(params, PG_INT8, batch->acked_count, batch->acks[i].end);
     PG_ARRAY(params, PG_INT4, batch->acked_count, batch->acks[i].judged);
-    pg_param_int8(params, batch->duplicates);
-    pg_param_int8(params, batch->left_out);
+    pg_param_int8(params, batch->ids.duplicates);
+    pg_param_int4(params, batch->counted);
+    pg_param_int4(params, batch->matched);
     pg_param_int4(params, batch->condition_version);
 }
 
-/* Returns whether there were any, so that nothing was stored. */
-static bool commit_drop_duplicates(struct readers *readers, const PGresult *r)
+/* Returns whether any id was taken, so that nothing was stored. */
+static bool commit_note_taken(struct readers *readers, const PGresult *r)
 {
     struct reader_batch *batch = &readers->batch;
     bool found = false;
@@ -148,7 +153,7 @@ static bool commit_drop_duplicates(struct readers *readers, const PGresult *r)
             continue;
         size_t segment = store_row_segment(r, row, readers->segment_count);
         (void)store_note_row(readers->keeper->store, &batch->copies.views[segment], r, row);
-        reader_batch_drop_duplicates(batch, segment, r, row);
+        reader_ids_note_taken(&batch->ids, batch->copies.segments[segment], r, row);
         found = true;
     }
     return found;
@@ -176,20 +181,54 @@ static void place_note_moved(struct place *place, const struct reader_batch *bat
 
 static const struct pg_step commit_step;
 
-/* Each repeat has fewer copies, and the lease bounds them all. */
+/* Ends a turn whose statement has failed. If the claim is stale, its lease may have been too short
+ * for the batch, so the next one is smaller. */
+static uint64_t readers_fail(struct readers *readers, const struct pg_outcome *outcome,
+                             const char *obstacle)
+{
+    if (outcome->status == PG_REFUSED &&
+        strcmp(outcome->sqlstate, SQLSTATE_READER_CLAIM_STALE) == 0) {
+        readers->place->budget = (readers->place->budget + 1) / 2;
+    } else if (outcome->status == PG_REFUSED) {
+        readers->batch.obstacle = obstacle;
+        (void)err_set(&readers->batch.detail, "%s", outcome->text);
+    }
+    return readers_give_up(readers);
+}
+
+/* Each repeat has fewer copies or fewer ids left to extend, and the lease bounds them all. */
+static uint64_t readers_commit_again(struct readers *readers, const PGresult *holders)
+{
+    reader_ids_settle(&readers->batch.ids, holders, readers->unpacker);
+    return pg_periodic_continue(&readers->round, &commit_step);
+}
+
+static void holders_build(struct pg_job *job, struct pg_params *params)
+{
+    const struct reader_ids *ids = &readers_of(job)->batch.ids;
+    PG_ARRAY(params, PG_UUID, ids->taken_count, &ids->taken[i].partition_id);
+    PG_ARRAY(params, PG_INT8, ids->taken_count, ids->taken[i].offset);
+    pg_param_int4(params, CLAIM_BYTES);
+}
+
+static uint64_t holders_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    return outcome->status == PG_DONE ? readers_commit_again(readers_of(job), outcome->result)
+                                      : readers_fail(readers_of(job), outcome, "write_failed");
+}
+
+static const struct pg_step holders_step = {&holders_statement, holders_build, holders_done,
+                                            FAILURE};
+
 static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct readers *readers = readers_of(job);
     struct reader_batch *batch = &readers->batch;
-    if (outcome->status == PG_REFUSED &&
-        strcmp(outcome->sqlstate, SQLSTATE_READER_CLAIM_STALE) != 0) {
-        batch->obstacle = "write_failed";
-        (void)err_set(&batch->detail, "%s", outcome->text);
-    }
     if (outcome->status != PG_DONE)
-        return readers_give_up(readers);
-    if (commit_drop_duplicates(readers, outcome->result))
-        return pg_periodic_continue(&readers->round, &commit_step);
+        return readers_fail(readers, outcome, "write_failed");
+    if (commit_note_taken(readers, outcome->result))
+        return batch->ids.taken_count > 0 ? pg_periodic_continue(&readers->round, &holders_step)
+                                          : readers_commit_again(readers, NULL);
     commit_note_stored(readers, outcome->result);
     place_note_moved(readers->place, batch);
     readers->moved = true;
@@ -216,11 +255,8 @@ static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct readers *readers = readers_of(job);
     struct reader_batch *batch = &readers->batch;
-    if (outcome->status == PG_REFUSED) {
-        batch->obstacle = "unreadable";
-        (void)err_set(&batch->detail, "%s", outcome->text);
-        return readers_give_up(readers);
-    }
+    if (outcome->status == PG_REFUSED)
+        return readers_fail(readers, outcome, "unreadable");
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
     reader_batch_judge(batch, outcome->result, readers->unpacker, readers->keeper->cipher);

@@ -38,7 +38,7 @@ void spool_batch_clear(struct spool_batch *b)
     *b = (struct spool_batch){0};
 }
 
-static struct batch_segment *segment_of(struct spool_batch *b, const struct spool_record *r)
+struct batch_segment *spool_batch_segment(struct spool_batch *b, const struct spool_record *r)
 {
     uint64_t hash = table_hash(r->queue, r->partition);
     b->table.equal = segment_equal;
@@ -97,7 +97,7 @@ static void segment_add_record(struct spool_batch *b, struct batch_segment *s,
 
 bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
 {
-    struct batch_segment *s = segment_of(b, r);
+    struct batch_segment *s = spool_batch_segment(b, r);
     struct txn_hash hash = txn_hash_of(r->transaction_id);
     if (!segment_claim_id(b, s, hash))
         return false;
@@ -107,13 +107,13 @@ bool spool_batch_add(struct spool_batch *b, const struct spool_record *r)
 
 void spool_batch_append(struct spool_batch *b, const struct spool_record *r)
 {
-    segment_add_record(b, segment_of(b, r), r, txn_hash_of(r->transaction_id));
+    segment_add_record(b, spool_batch_segment(b, r), r, txn_hash_of(r->transaction_id));
 }
 
 void spool_batch_limit(struct spool_batch *b, const struct spool_record *r, int64_t bytes)
 {
     if (bytes > 0)
-        segment_of(b, r)->byte_limit = bytes;
+        spool_batch_segment(b, r)->byte_limit = bytes;
 }
 
 /* A segment holds an id once. So a repeat that is no duplicate stays where it is. */
@@ -130,7 +130,7 @@ void spool_batch_spread(struct spool_batch *b, struct batch_segment *s, int32_t 
         const struct txn_hash *hash = &s->items[i].message.hash;
         struct spool_record place = {.queue = s->queue,
                                      .partition = spread_partition(&b->arena, label, spread, hash)};
-        struct batch_segment *target = segment_of(b, &place);
+        struct batch_segment *target = spool_batch_segment(b, &place);
         if (segment_claim_id(b, target, *hash))
             segment_add_item(target, s->items[i]);
         else if (!dedups)

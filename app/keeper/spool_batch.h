@@ -38,6 +38,9 @@ struct spool_batch {
 /* Zero-initialise to start. Empties it again. */
 void spool_batch_clear(struct spool_batch *b);
 
+/* The segment of the record's partition, which it adds if need be. */
+struct batch_segment *spool_batch_segment(struct spool_batch *b, const struct spool_record *r);
+
 /* Adds a copy of the record. False, and nothing is added, when the batch already has its
  * transaction id for this partition: whether it is a duplicate is decided after the first one is
  * committed, since it depends on the queue's dedup window. */

@@ -95,14 +95,6 @@ groups:
           summary: "The reading queue {{ $labels.reader }} is more than five minutes behind {{ $labels.queue }}."
           runbook_url: docs/troubleshooting.md#queenreaderbehind
 
-      # increase() of the count would miss drops in a reader's first batch, with which its series begins.
-      - alert: QueenReaderDropping
-        expr: min by (job, tenant, queue, source) (queen_reader_last_duplicate_age_seconds) < 900
-        labels: {severity: warning}
-        annotations:
-          summary: "The reading queue {{ $labels.queue }} has dropped messages of {{ $labels.source }} whose transactionId it already had."
-          runbook_url: docs/troubleshooting.md#queenreaderdropping
-
       - alert: QueenNoWorker
         # The broker has already waited for a minute. After an outage, workers need a few seconds to return.
         expr: max by (job, tenant, queue, group) (queen_jobs_no_worker_seconds) > 0

@@ -31,7 +31,7 @@ declare namespace Api {
     interface RouteCount { queue: string; judged: number; matched: number }
     interface RouteCounts { from?: RouteCount[]; readers?: RouteCount[] }
     interface RouteLink {
-        queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number; leftOut: number;
+        queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number;
         obstacle: string | null; obstacleDetail: string | null;
     }
     interface ReaderFinding {

@@ -56,8 +56,7 @@ describe('dashboard with reading queues', () => {
         for (const [queue, name, other] of [['big', 'Sources', 'orders'], ['orders', 'Readers', 'big']]) {
             await ui.visit('queue', { queue });
             await section(name).waitFor();
-            assert.deepEqual((await cells(name, other)).filter((_, column) => column !== AGE_COLUMN), [other, CONDITION, '1', '4', '4', '1', '2', 'group paused']);
-            await ui.sees('has dropped 1 message of "orders"');
+            assert.deepEqual((await cells(name, other)).filter((_, column) => column !== AGE_COLUMN), [other, CONDITION, '1', '4', '4', '1', 'group paused']);
             assert.equal(await ui.page.locator('main img').count(), 0);
         }
         await ui.sees(MARKUP, section('Readers'));

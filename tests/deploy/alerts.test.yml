@@ -149,23 +149,6 @@ tests:
 
   - interval: 1m
     input_series:
-      - series: queen_reader_last_duplicate_age_seconds{instance="a", job="queen", queue="mails", source="orders"}
-        values: _x10 0+60x30
-      - series: queen_reader_last_duplicate_age_seconds{instance="b", job="queen", queue="mails", source="orders"}
-        values: _x10 0+60x30
-    alert_rule_test:
-      - {alertname: QueenReaderDropping, eval_time: 5m, exp_alerts: []}
-      - alertname: QueenReaderDropping
-        eval_time: 11m
-        exp_alerts:
-          - exp_labels: {job: queen, queue: mails, source: orders, severity: warning}
-            exp_annotations:
-              summary: The reading queue mails has dropped messages of orders whose transactionId it already had.
-              runbook_url: docs/troubleshooting.md#queenreaderdropping
-      - {alertname: QueenReaderDropping, eval_time: 30m, exp_alerts: []}
-
-  - interval: 1m
-    input_series:
       - series: queen_group_oldest_pending_age_seconds{instance="a", job="queen", queue="orders", group="billing"}
         values: 700x70
       - series: queen_group_pending_messages{instance="a", job="queen", queue="orders", group="billing"}

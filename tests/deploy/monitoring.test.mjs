@@ -9,7 +9,6 @@ import { hold } from '../lib/hold.mjs';
 import { checkout, freePort, run, signal } from '../lib/instance.mjs';
 import { passTime } from '../lib/internals/workers.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
-import { caughtUp, pushEvents } from '../lib/readers.mjs';
 import { fired, makeDue, NEVER, put, untilSchedule } from '../lib/schedules.mjs';
 
 const read = (file) => fs.readFileSync(`${checkout}/${file}`, 'utf8');
@@ -114,9 +113,6 @@ describe('monitoring', () => {
         await c.queen.nothing('brief');
         await c.queen.push('brief', ['a']);
         await expireAll(c.instance, 'brief');
-        await pushEvents(c.queen, 'events', [['paid', {}, 'a'], ['paid', {}, 'b']]);
-        await c.queen.configure('merging', { from: 'events', profile: 'jobs', start: 'all' });
-        await caughtUp(c.queen, 'events', 'merging');
         const text = await scrape();
         for (const name of rules.match(/queen_\w+/g)) assert.match(text, new RegExp(`^${name}[ {]`, 'm'));
         for (const name of rules.match(/(?<=alert: )\w+/g)) {

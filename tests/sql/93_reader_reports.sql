@@ -46,7 +46,7 @@ analyze queen.queues, queen.queue_sources, queen.log_groups;
 select cmp_ok(pg_temp.cost(name), '<=', cost, name || ' with statistics') from alone;
 select is(pg_temp.cost('plain'), pg_temp.cost('plain', 'queues%'), 'a queue without readers reads only its own row');
 
-update queen.queue_sources set left_out = 1;
-select is(count(*), 4000::bigint, 'a scrape shows 1,000 pairs') from queen.metrics_readers_v1() where labels <> '';
+update queen.queue_sources set duplicates = 1;
+select is(count(*), 3000::bigint, 'a scrape shows 1,000 pairs') from queen.metrics_readers_v1() where labels <> '';
 select matches(queen.metrics_prometheus_v1(), '\nqueen_reader_omitted_series 1\n', 'and counts the rest');
 select * from finish();

@@ -27,7 +27,6 @@ function routeCard(role, rows, counts, queue, ...more) {
         ['Judged', (row) => number(countsOf(row)?.judged ?? 0), 'figure'],
         ['Matched', (row) => number(countsOf(row)?.matched ?? 0), 'figure'],
         ['Duplicates', (row) => number(row.duplicates), 'figure'],
-        ['Left out', (row) => number(row.leftOut), 'figure'],
         ['State', (row) => state(row, role === 'Reader' ? row.queue : queue)],
     ]), ...more);
     element.classList.add('route');

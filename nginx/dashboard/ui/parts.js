@@ -66,7 +66,7 @@ const TONES = {
     retrying: 'bad', lease_expired: 'bad', dead_letter: 'bad', stopped: 'bad', crash_loop: 'bad', overdue: 'bad', schedules_overdue: 'bad', full: 'bad',
     paused: 'warn', group_paused: 'warn', queue_paused: 'warn', max_concurrency: 'info', rate_limit: 'info', blocked: 'warn', schedules_blocked: 'warn',
     no_consumer: 'bad', no_worker: 'bad', flow_blocked: 'bad', flow_held: 'info', flow_paused: 'warn', starved: 'warn', working: 'good', stopping: 'warn', lost: 'bad',
-    reader_behind: 'warn', reader_duplicates: 'warn', reader_left_out: 'warn', reader_no_match: 'warn', reader_empty: 'info', awaiting_copy: 'info',
+    reader_behind: 'warn', reader_no_match: 'warn', reader_empty: 'info', awaiting_copy: 'info',
     no_key: 'bad', unreadable: 'bad', write_failed: 'bad', not_copying: 'bad', source_paused: 'warn', push_maintenance: 'warn',
     duplicate_step: 'bad', expired_unread: 'bad', worker_stuck: 'bad', stuck: 'bad', dead: 'bad', failing: 'warn', no_retry_pause: 'warn',
     delivered_singly: 'warn',

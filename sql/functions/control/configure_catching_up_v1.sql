@@ -1,7 +1,6 @@
 -- configure_catching_up_v1: adds `catchingUp` to an answer of configure_v2 that has a `route`.
 --
--- Algorithm:  programs written for 1.1.0 compare `route` as a whole. So it gets the member only if
---             that is true, or the reader has the option `start`.
+-- Algorithm:  `route` gets the member only if that is true, or the reader has the option `start`.
 -- Tables:     queue_sources, those of reader_is_catching_up_v1 (read)
 -- Locks:      none
 create or replace function queen.configure_catching_up_v1(p_answer jsonb)
@@ -18,6 +17,7 @@ begin
         select
         from queen.queue_sources link
         where link.reader_id = (p_answer ->> 'queueId')::uuid
+          and not link.is_leaving
           and queen.reader_is_catching_up_v1(link)
     );
     if v_catching_up or p_answer -> 'options' ? 'start' then

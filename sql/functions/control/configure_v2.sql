@@ -65,7 +65,6 @@ declare
     v_dormant boolean;
     v_id uuid;
     v_is_new boolean;
-    v_removals text[] := '{}';
 begin
     -- 1. Refuse an unknown mode, and wait for other changes of reading queues.
     if v_mode not in ('merge', 'replace', 'create') then
@@ -188,8 +187,6 @@ begin
         if not p_admin then
             perform queen.configure_loss_check_v1(v_old_row, v_new_row, changed);
         end if;
-        v_removals :=
-            array(select queen.reader_removal_warnings_v1(v_old_row, v_new_row.reads_from));
         execute format(
                 'update queen.queues set (%1$s) = '
                 '(select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
@@ -258,10 +255,9 @@ begin
     warnings := warnings
         || queen.reader_warnings_v1(
             v_old_row, v_new_row,
-            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled')
-        || to_jsonb(v_removals);
+            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled');
     if changed <> '{}' or not p_literal then -- a file that changes nothing gets no warnings
-        warnings := warnings || queen.reader_misses_warnings_v1(v_old_row, v_new_row, v_sent);
+        warnings := warnings || queen.reader_start_warnings_v1(v_old_row, v_new_row, v_sent);
     end if;
     if v_dormant and 'profile' = any (changed) then
         warnings := warnings

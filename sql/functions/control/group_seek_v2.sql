@@ -14,10 +14,11 @@
 --             A new group is subscribed. See cursor_reset_v1.
 --             The watermarks are read under the cursors' locks. Only a cursor that moves back gains
 --             work.
+--             After a seek in every partition, a reading queue judges by its current options.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers
---             (insert, update), log_work (insert), those of group_seek_subscribe_v1,
---             job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
--- Locks, in order: the queues row KEY SHARE; those of group_seek_subscribe_v1 and
+--             (insert, update), log_work (insert), reader_rules (delete), those of
+--             group_seek_subscribe_v1, job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
+-- Locks, in order: the queues row KEY SHARE; reader_rules; those of group_seek_subscribe_v1 and
 --             log_cursors_make_v1; log_consumers FOR UPDATE ascending by partition_id. No push
 --             waits for these.
 create or replace function queen.group_seek_v2(
@@ -59,6 +60,13 @@ begin
     cursors := coalesce(cardinality(v_ids), 0);
     if cursors = 0 then
         return;
+    end if;
+    if p_partition is null and queen.group_is_reader_v1(p_group) then
+        delete from queen.reader_rules rule
+        using queen.queue_sources link
+        where link.group_id = (select queen.log_group_id_v1(v_queue, p_group))
+          and rule.group_id = link.group_id
+          and not link.is_leaving;
     end if;
     v_group := queen.group_seek_subscribe_v1(
         v_queue, p_group, case when p_partition is null then v_moment end);

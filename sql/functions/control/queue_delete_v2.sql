@@ -40,7 +40,8 @@ begin
     from queen.queues q
     where q.name = p_queue
       and (q.reads_from is not null
-           or exists (select from queen.queue_sources link where link.source_id = q.id));
+           or exists (select from queen.queue_sources link where link.source_id = q.id)
+           or exists (select from queen.queue_sources link where link.reader_id = q.id));
     perform 1
     from queen.log_timers t
     where t.queue = p_queue

@@ -1,7 +1,6 @@
 -- queue_route_json_v1: the members `route` and `routeCounts` of a queue's page.
 --
 -- Returns:    NULL if the queue is neither a reader nor a source
--- Algorithm:  programs written for 1.1.0 compare `route` as a whole, so the counts stand apart.
 -- Tables:     those of reader_links_v1 and reader_counts_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_route_json_v1(p_queue queen.queues)
@@ -29,14 +28,14 @@ begin
              'oldestUnconsumedAt', queen.time_text_v1(links.oldest)::json,
              'lag', links.lag,
              'duplicates', (links.link).duplicates,
-             'leftOut', (links.link).left_out,
              'obstacle', links.obstacle,
              'obstacleDetail', links.detail) as entry,
          queen.reader_counts_v1(links.link) as counted,
          json_build_object(
              'queue', entry -> 'queue',
              'judged', counted.judged,
-             'matched', counted.matched) as counts;
+             'matched', counted.matched) as counts
+    where not (links.link).is_leaving;
     return (
         select json_build_object(
             'route', json_object_agg(member.name, member.value), 'routeCounts', v_counts)

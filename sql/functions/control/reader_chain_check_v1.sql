@@ -1,6 +1,7 @@
 -- reader_chain_check_v1: refuses a new source that would close a loop, or make a chain too long.
 --
 -- Raises:     SQLSTATE 22R03
+-- Algorithm:  a place that is leaving copies no later message, so it cannot close a loop.
 -- Tables:     queue_sources (read)
 -- Locks:      the caller holds that of readers_turn_v1
 create or replace function queen.reader_chain_check_v1(p_reader queen.queues, p_source queen.queues)
@@ -19,7 +20,7 @@ begin
         select link.source_id, above.steps + 1
         from above
         join queen.queue_sources link on link.reader_id = above.id
-        where above.steps < c_longest
+        where above.steps < c_longest and not link.is_leaving
     )
     select max(above.steps), bool_or(above.id = p_reader.id)
     into v_above, v_loops
@@ -36,7 +37,7 @@ begin
         select link.reader_id, below.steps + 1
         from below
         join queen.queue_sources link on link.source_id = below.id
-        where below.steps < c_longest
+        where below.steps < c_longest and not link.is_leaving
     )
     select max(below.steps)
     into v_below

@@ -17,7 +17,8 @@ begin
     where link.group_id = p_group_id;
     if found then
         raise exception 'this group is the place of the reading queue "%"; to end its intake, '
-            'remove the source from its option from',
+            'remove the source from its option from; to skip its backlog, seek the group to the '
+            'end',
             left(queen.name_plain_v1(v_reader), 64)
             using errcode = '42710';
     end if;

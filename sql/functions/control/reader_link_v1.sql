@@ -1,13 +1,17 @@
 -- reader_link_v1: begins a queue's intake from one source, by registering its group there.
 --
--- Parameters: p_source  the stored name
+-- Parameters: p_old, p_reader  the queue before and after the change; p_source  the stored name
 -- Raises:     SQLSTATE 22R01 to 22R04; 40001 if another call is registering the group
 -- Algorithm:  a queue that once was a job queue may still have a job partition. keeps_state makes
 --             the group read that in order too.
--- Tables:     queue_sources (insert), log_groups (update), those of log_group_register_v1
+--             A place that is still leaving the source is used again, unless `start` is all.
+-- Tables:     queue_sources (insert, update), log_groups (update), those of reader_rule_keep_v1,
+--             reader_unlink_v1 and log_group_register_v1
 -- Locks, in order: the source's row FOR NO KEY UPDATE, those of log_group_register_v1. The caller
 --             holds that of readers_turn_v1, and the reader's row.
-create or replace function queen.reader_link_v1(p_reader queen.queues, p_source text)
+create or replace function queen.reader_link_v1(
+    p_old queen.queues, p_reader queen.queues, p_source text
+)
 returns void
 language plpgsql
 as $$
@@ -17,6 +21,7 @@ declare
     c_group constant text := queen.reader_group_v1(p_reader.name);
     v_source queen.queues;
     v_group_id bigint;
+    v_leaving queen.queue_sources;
 begin
     select * into v_source from queen.queues where queues.name = p_source for no key update;
     if not found then
@@ -28,11 +33,27 @@ begin
         raise exception '%: a job queue cannot be a source; read an ordered queue', c_title
             using errcode = '22R02';
     end if;
-    if (select count(*) from queen.queue_sources link where link.source_id = v_source.id)
-        >= c_most_readers
-    then
+    if (
+        select count(*) >= c_most_readers
+        from queen.queue_sources link
+        where link.source_id = v_source.id and not link.is_leaving
+    ) then
         raise exception '%: the limit is % readers of one source', c_title, c_most_readers
             using errcode = '22R04';
+    end if;
+
+    select *
+    into v_leaving
+    from queen.queue_sources link
+    where link.reader_id = p_reader.id and link.source_id = v_source.id;
+    if found and p_reader.reads_start = 'all' then
+        perform queen.reader_unlink_v1(v_leaving);
+    elsif found then
+        perform queen.reader_rule_keep_v1(v_leaving.group_id, p_old);
+        update queen.queue_sources link
+        set is_leaving = false, condition_version = link.condition_version + 1
+        where link.group_id = v_leaving.group_id;
+        return;
     end if;
 
     perform queen.log_group_register_v1(

@@ -1,4 +1,5 @@
 -- reader_links_v1: the sources of a queue in their order, then its readers by name.
+-- Places that are leaving count too.
 --
 -- Returns:    is_source  the row is about one of the queue's sources
 --             reader, source  plain names; condition  as of reader_sources_v1
@@ -29,13 +30,14 @@ as $$
 begin
     if p_queue.reads_from is null
         and not exists (select from queen.queue_sources where queue_sources.source_id = p_queue.id)
+        and not exists (select from queen.queue_sources where queue_sources.reader_id = p_queue.id)
     then
         return;
     end if;
     return query
-    select found.is_source, found.link, queen.name_plain_v1(reader.name), listed.name,
-           listed.condition, reader.reads_partition_by, progress.lag, progress.oldest,
-           progress.obstacle,
+    select found.is_source, found.link, queen.name_plain_v1(reader.name),
+           queen.name_plain_v1(source.name), listed.condition, reader.reads_partition_by,
+           progress.lag, progress.oldest, progress.obstacle,
            case when queen.scope_has_v1(source.name) then progress.detail end
     from (
         select true as is_source, incoming as link
@@ -55,10 +57,10 @@ begin
     cross join lateral (
         select queues.name from queen.queues where queues.id = (found.link).source_id limit 1
     ) as source
-    cross join lateral queen.reader_sources_v1(reader.queue) as listed
+    left join lateral queen.reader_sources_v1(reader.queue) as listed
+        on listed.stored_name = source.name
     cross join lateral queen.reader_progress_v1(found.link) as progress
-    where listed.stored_name = source.name
-      and (found.is_source or queen.scope_has_v1(reader.name))
+    where found.is_source or queen.scope_has_v1(reader.name)
     order by not found.is_source, reader.name, listed.place;
 end
 $$;

@@ -2,9 +2,9 @@
 -- out.
 --
 -- Parameters: p_options  from queue_file_options_v1
--- Returns:    a text if the queue stops being a job queue or loses an object, its sources, its
---             conditions or dedupBy, and one for each period or size limit that starts to delete
---             messages. configure_weakened_v1 reports one that was in effect already.
+-- Returns:    a text if the queue stops being a job queue or loses an object, its sources or its
+--             conditions, and one for each period or size limit that starts to delete messages.
+--             configure_weakened_v1 reports one that was in effect already.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_file_omissions_v1(
@@ -42,12 +42,6 @@ as $$
            'copy it from an export'
     where p_old.reads_where is not null
       and p_new.reads_where is null
-      and p_new.reads_from is not null
-    union all
-    select 'the file omits dedupBy, so copies that share a transactionId are dropped again; '
-           'to keep them apart, list "dedupBy": "message"'
-    where p_old.reads_dedup_by = 'message'
-      and p_new.reads_dedup_by is null
       and p_new.reads_from is not null
     union all
     select format(

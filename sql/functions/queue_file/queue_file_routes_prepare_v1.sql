@@ -6,8 +6,8 @@
 --             keeps a queue from becoming a job queue. The option `from` stays until the caller
 --             sets it. Sources come before their readers, which then see their new options.
 --             The order within a loop or an overlong chain is arbitrary; configure refuses both.
--- Tables:     queues, queue_sources (read), those of reader_unlink_v1
--- Locks:      those of reader_unlink_v1. The caller holds the queues, and the lock of
+-- Tables:     queues, queue_sources (read), those of reader_leave_v1
+-- Locks:      those of reader_leave_v1. The caller holds the queues, and the lock of
 --             readers_turn_v1 if one of them is or becomes a reader.
 create or replace function queen.queue_file_routes_prepare_v1(p_queues text[], p_options jsonb[])
 returns int[]
@@ -29,13 +29,14 @@ begin
          ) as source;
 
     -- 2. End the other routes into its queues.
-    perform queen.reader_unlink_v1(ended.link)
+    perform queen.reader_leave_v1(ended.link, ended.reader)
     from (
-        select link
+        select link, reader
         from queen.queues reader
         join queen.queue_sources link on link.reader_id = reader.id
         join queen.queues source on source.id = link.source_id
         where reader.name = any (p_queues)
+          and not link.is_leaving
           and (reader.name, source.name) not in (select * from unnest(v_readers, v_sources))
         order by link.group_id
     ) as ended;

@@ -86,16 +86,7 @@ begin
         raise serialization_failure using message = 'a queue has become a reader meanwhile';
     end if;
 
-    -- 2. Warn of the unread sources that the file removes. Apply the options of each queue.
-    return query
-    select queues.name, text 'warning' as kind, removal.warning as subject,
-           null::text as old_value, null::text as new_value, null::queen.schedules as schedule
-    from unnest(p_queues, c_options) as listed (name, options)
-    join queen.queues on queues.name = listed.name
-    cross join lateral queen.reader_removal_warnings_v1(
-        queues, nullif(listed.options -> 'from', 'null')
-    ) as removal (warning)
-    where v_has_routes;
+    -- 2. Apply the options of each queue.
     foreach v_index in array queen.queue_file_routes_prepare_v1(p_queues, c_options) loop
         queue_name := p_queues[v_index];
         v_configuring := queue_name;

@@ -4,11 +4,12 @@
 --             p_group_id, p_lease  as of reader_claim_v1
 --             p_partition_ids, p_ends, p_judged  aligned: a partition of the source, the last
 --                 offset that was judged, and the number of messages
---             p_duplicates, p_left_out  matches that have no copy
---             p_condition_version  as the claim returned it. A batch that an earlier condition has
---                 judged is left out of `judged` and `matched`. NULL = count it in any case.
+--             p_duplicates  matches that have no copy
+--             p_counted, p_matched  messages that the current condition has judged, and its matches
+--             p_condition_version  as the claim returned it. If the condition has changed since,
+--                 those two do not count. NULL = they count in any case.
 -- Returns:    the rows of log_push_multi_v1. If any has duplicates, nothing has changed: the keeper
---             takes those out, and calls again.
+--             renames or drops those, and calls again.
 -- Raises:     QR001 if a lease has ended, the source was cleared, or the reader has no room or is
 --             gone
 -- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
@@ -42,7 +43,8 @@ create or replace function queen.reader_commit_v1(
     p_ends bigint[],
     p_judged int[],
     p_duplicates bigint,
-    p_left_out bigint,
+    p_counted int,
+    p_matched int,
     p_condition_version int
 )
 returns setof queen.push_result
@@ -83,9 +85,7 @@ begin
 
     -- 2. Count the batch.
     perform queen.reader_count_v1(
-        p_group_id, p_condition_version, coalesce(sum(batch.judged), 0),
-        coalesce(sum(batch.copies), 0), p_duplicates, p_left_out)
-    from unnest(p_judged, p_counts) as batch (judged, copies);
+        p_group_id, p_condition_version, p_counted, p_matched, p_duplicates);
 
     -- 3. Move the place. The end of an intake ends its leases too.
     select place.consumer_group, place.queue_id

@@ -1,14 +1,16 @@
--- readers_due_v1: the places of reading queues that have rows on their work lists.
+-- readers_due_v1: the places of reading queues that have rows on their work lists, or earlier
+-- rules.
 --
 -- Returns:    no rows during push maintenance
 --             source  its stored name
---             is_due  a claim would get a message or has a cursor to mend, or the list is so
---                 long that only a claim should read it
+--             is_due  a claim would get a message or has a cursor to mend or rules to settle,
+--                 or the list is so long that only a claim should read it
 --             byte_limit  of the reading queue (queue_byte_limit_v1)
 -- Algorithm:  it steps through the group ids of queue_sources and log_work in turn, each time to
 --             the next one at or after the other's. So idle readers cost nothing, nor do the
 --             lists of other groups.
--- Tables:     queue_sources, log_work, log_groups, queues, those of log_pop_pending_v2 (read)
+-- Tables:     queue_sources, reader_rules, log_work, log_groups, queues, those of
+--             log_pop_pending_v2 (read)
 -- Locks:      none
 create or replace function queen.readers_due_v1()
 returns table (group_id bigint, source text, is_due boolean, byte_limit bigint)
@@ -37,6 +39,10 @@ begin
           and listed.shelved_until <= 'infinity'
         order by listed.group_id
         limit 1;
+        select least(v_from, min(rule.group_id))
+        into v_from
+        from queen.reader_rules rule
+        where rule.group_id >= v_reader;
         exit when v_from is null;
         continue when v_from > v_reader;
         v_from := v_reader + 1;
@@ -45,6 +51,7 @@ begin
         return query
         select place.id, queues.name,
                queen.log_unshelved_nth_v1(queues, place.id, c_now, 0, c_long) is not null
+               or queen.reader_rules_end_v1(place.id) is not null
                or exists (
                    select
                    from queen.log_pop_pending_v2(

@@ -1,8 +1,7 @@
 -- metrics_readers_v1: the samples that count what reading queues have judged, matched and dropped.
 --
 -- Returns:    nothing about a pair of a reader and a source that has never counted a message
--- Algorithm:  it shows 1,000 pairs. Those with a match that has no copy come first, and then the
---             oldest, so that a series seldom goes.
+-- Algorithm:  it shows 1,000 pairs, the oldest, so that a series seldom goes.
 -- Tables:     queue_sources, queues, those of reader_counts_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_readers_v1()
@@ -11,12 +10,10 @@ language sql stable
 as $$
     with counted as materialized (
         select link.reader_id, link.source_id, counts.judged, counts.matched, link.duplicates,
-               link.left_out, link.merged_at,
-               row_number() over (order by link.duplicates + link.left_out = 0, link.group_id)
-                   <= 1000 as is_shown
+               row_number() over (order by link.group_id) <= 1000 as is_shown
         from queen.queue_sources link
         cross join lateral queen.reader_counts_v1(link) as counts
-        where counts.generation + link.duplicates + link.left_out > 0
+        where counts.generation + link.duplicates > 0
     )
     select figure.family,
            '{' || queen.prometheus_queue_v1(reader.name) || ','
@@ -28,11 +25,7 @@ as $$
     cross join lateral (
         values ('queen_reader_judged_messages_total', counted.judged),
                ('queen_reader_matched_messages_total', counted.matched),
-               ('queen_reader_duplicate_messages_total', counted.duplicates),
-               ('queen_reader_left_out_messages_total', counted.left_out)
-        union all
-        select 'queen_reader_last_duplicate_age_seconds', queen.seconds_since_v1(counted.merged_at)
-        where counted.merged_at is not null
+               ('queen_reader_duplicate_messages_total', counted.duplicates)
     ) as figure (family, value)
     where counted.is_shown
     union all

@@ -66,6 +66,7 @@ as $$
                              select max(x.group_id)
                              from (select * from queen.group_losses limit p_rows) as x
                          ),
+                         (select max(x.until_epoch) from queen.reader_rules x),
                          (select max(x.group_id) from queen.group_activity x),
                          (select max(x.group_id) from queen.group_lag_periods x),
                          (

@@ -1,9 +1,9 @@
 -- why_readers_v1: the findings about the sources of a queue, and about its readers.
 --
--- Returns:    for each of them, any of reader_behind, expired_unread, reader_duplicates and
---             reader_left_out. A reader without pending messages gets reader_empty for each source
---             that it has read to the end. A reader gets reader_no_match for each source of which
---             it has judged messages, and matched none.
+-- Returns:    for each of them, reader_behind and expired_unread if they apply. A reader without
+--             pending messages gets reader_empty for each source that it has read to the end. A
+--             reader gets reader_no_match for each source of which it has judged messages, and
+--             matched none.
 -- Algorithm:  a reader without an obstacle is behind only once a message has waited for some time.
 -- Tables:     queues, those of reader_links_v1, reader_counts_v1, why_reader_seek_v1,
 --             group_losses_v1 and queue_load_v1 (read)
@@ -94,34 +94,6 @@ begin
             cross join queen.why_loss_words_v1(
                 (v_link.link).source_id, v_group, ' of ' || v_names[2]) as words
             where loss.consumer_group = v_group and queen.loss_is_recent_v1(loss.lost_at)
-            union all
-            select 'reader_duplicates',
-                   format(
-                       'The reader %s has dropped %s of %s, because the partition of the copy '
-                       'already had the same transactionId.',
-                       v_names[1], queen.why_messages_v1((v_link.link).duplicates), v_names[2]),
-                   'That is expected after a seek. ' || case reader.reads_dedup_by
-                       when 'message'
-                           then 'Since dedupBy was set to message, only further copies of the same '
-                               'message are dropped.'
-                       else format(
-                           'If the messages differ, set dedupBy to message on %s.', v_names[1])
-                   end,
-                   (v_link.link).duplicates, null
-            from queen.queues reader
-            where (v_link.link).duplicates > 0 and reader.id = (v_link.link).reader_id
-            union all
-            select 'reader_left_out',
-                   format(
-                       'The reader %s has left out %s of %s, for which partitionBy found neither '
-                       'a number nor a string that can name a partition.',
-                       v_names[1], queen.why_messages_v1((v_link.link).left_out), v_names[2]),
-                   format(
-                       'Correct the partitionBy of %1$s or the producer, or exclude such messages '
-                       'with where. To read them again, ' || c_seek_back,
-                       variadic v_names),
-                   (v_link.link).left_out, null
-            where (v_link.link).left_out > 0
             union all
             -- 3. Its condition matches nothing, or it has nothing to deliver.
             select 'reader_no_match',

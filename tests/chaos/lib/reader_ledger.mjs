@@ -19,8 +19,8 @@ export const READERS = {
     },
     customers: {
         options: { from: SOURCES, partitionBy: 'data.customer', dedupWindowSeconds: 0 },
-        matches: ({ customer }) => customer !== undefined,
-        partitionOf: ({ customer }) => customer,
+        matches: () => true,
+        partitionOf: ({ customer, partition }) => customer ?? partition,
     },
     jobs: {
         options: { from: ['orders'], where: 'data.total < 30', profile: 'jobs', dedupWindowSeconds: 0 },

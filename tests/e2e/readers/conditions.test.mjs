@@ -29,8 +29,7 @@ for (let seed = 1; seed <= sized(1, 20); seed++) {
         let matches = 0;
         for (const { name, conditions, field } of readers) {
             const expected = messages.filter((message) => holds(conditions, message))
-                .map((message) => [message.transactionId, field ? partitionOf(field, message) : message.partition])
-                .filter(([, partition]) => partition !== undefined);
+                .map((message) => [message.transactionId, (field && partitionOf(field, message)) ?? message.partition]);
             const received = (await copies(c.queen, name, source)).map((copy) => [copy.transactionId, copy.partition]);
             assert.deepEqual(received.sort(), expected.sort(), shownForm(conditions));
             matches += expected.length;

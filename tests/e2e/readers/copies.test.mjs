@@ -76,15 +76,15 @@ describe('the copies of a reading queue', () => {
         assert.deepEqual(await received(third, second), { Default: ['2'] });
     });
 
-    it('go to the partition that partitionBy names, and are left out without one', async () => {
+    it('go to the partition that partitionBy names, and otherwise keep that of the source', async () => {
         const source = await queue();
         const byData = await queue({ from: source, partitionBy: 'data.to.0' });
         const byHeader = await queue({ from: source, partitionBy: 'headers.Region' });
         const values = ['x', 7, 'x', '', null, true, {}, 'y'.repeat(513), 'a\u0000b', '__QUEEN_JOBS__'];
-        await push(source, ...values.map((value, i) => [`${i}`, { to: [value] }]));
-        await c.queen.pushItems([{ queue: source, transactionId: 'h', payload: {}, headers: { region: 'eu' } }]);
-        assert.deepEqual(await received(byData, source), { x: ['0', '2'], 7: ['1'], Default: ['9'] });
-        assert.deepEqual(await received(byHeader, source), { eu: ['h'] });
+        await push(source, ...values.map((value, i) => [`${i}`, { to: [value] }, 'own']));
+        await c.queen.pushItems([{ queue: source, partition: 'own', transactionId: 'h', payload: {}, headers: { region: 'eu' } }]);
+        assert.deepEqual(await received(byData, source), { x: ['0', '2'], 7: ['1'], Default: ['9'], own: ['3', '4', '5', '6', '7', '8', 'h'] });
+        assert.deepEqual(await received(byHeader, source), { eu: ['h'], own: values.map((_, i) => `${i}`) });
     });
 
     it('are parallel jobs with their own retries in a job queue', async () => {
@@ -101,9 +101,9 @@ describe('the copies of a reading queue', () => {
         assert.deepEqual(await received(ordered, events), { customer: ['1', '2'] });
     });
 
-    it('are dropped by the dedup window of the reader, and only by that', async () => {
+    it('are dropped by the dedup window of a reader with dedupBy transactionId, and only by that', async () => {
         const source = await queue();
-        const merged = { from: source, partitionBy: 'data.to' };
+        const merged = { from: source, partitionBy: 'data.to', dedupBy: 'transactionId' };
         const dedups = await queue(merged), keeps = await queue({ ...merged, dedupWindowSeconds: 0 });
         await push(source, ['same', { to: 'x' }, 'a'], ['same', { to: 'x' }, 'b']);
         await caughtUp(c.queen, source, dedups);

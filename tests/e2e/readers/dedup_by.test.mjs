@@ -1,13 +1,13 @@
-// The option dedupBy: messages that share a transactionId stay apart.
+// Messages that share a transactionId, and the option dedupBy.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { unique, until, useQueen } from '../../lib/queen.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
 import { caughtUp, copies, drain, newQueue, placeOf, pushEvents } from '../../lib/readers.mjs';
-import { finish } from '../ctl/program.mjs';
 
 const ORDERS = Array.from({ length: 20 }, (_, order) => ['created', 'paid'].map((id) => [id, { order, to: 'all' }, `order-${order}`])).flat();
 
-describe('a reader with dedupBy message', () => {
+describe('a reader of messages that share an id', () => {
     const c = useQueen({ workers: 1 });
     const queue = (options) => newQueue(c.queen, options);
     const ids = (messages) => messages.map((message) => message.transactionId).sort();
@@ -19,19 +19,65 @@ describe('a reader with dedupBy message', () => {
     for (const options of [{ profile: 'jobs' }, { profile: 'jobs', spread: 8 }, { partitionBy: 'data.to' }]) {
         it(`gets each message once, also after a seek back, with ${JSON.stringify(options)}`, async () => {
             const source = await queue();
-            const merging = await queue({ from: source, ...options }), reader = await queue({ from: source, ...options, dedupBy: 'message' });
+            const readers = [undefined, 'transactionId', 'message'].map((dedupBy) => queue({ from: source, ...options, dedupBy }));
+            const [plain, merging, reader] = await Promise.all(readers);
             await pushEvents(c.queen, source, ORDERS);
             assert.deepEqual(ids(await copies(c.queen, merging, source)), ['created', 'paid']);
-            assert.deepEqual(ids(await copies(c.queen, reader, source)), extended(await drain(c.queen, source)));
-            await seekBack(source, reader);
-            assert.deepEqual(await copies(c.queen, reader, source), []);
+            const originals = await drain(c.queen, source), received = await copies(c.queen, plain, source);
+            assert.deepEqual(ids(await copies(c.queen, reader, source)), extended(originals));
+            const owners = new Set(received.filter((copy) => !copy.transactionId.includes('~')).map((copy) => copy.id));
+            assert.deepEqual(ids(received), ['created', 'paid', ...extended(originals.filter(({ id }) => !owners.has(id)))].sort());
+            for (const name of [plain, reader]) {
+                await seekBack(source, name);
+                assert.deepEqual(await copies(c.queen, name, source), []);
+            }
         });
     }
 
-    it('keeps apart the repeats of an id in one partition', async () => {
-        const source = await queue({ dedupWindowSeconds: 0 }), reader = await queue({ from: source, dedupBy: 'message' });
-        for (const n of [1, 2, 3]) await pushEvents(c.queen, source, [['tick', n]]);
-        assert.deepEqual((await copies(c.queen, reader, source)).map((copy) => copy.data), [1, 2, 3]);
+    it('keeps apart the repeats of an id in one partition, in one batch and in several', async () => {
+        const source = await queue({ dedupWindowSeconds: 0 }), early = await queue({ from: source }), pushed = [];
+        for (const n of [1, 2, 3]) {
+            pushed.push(...await pushEvents(c.queen, source, [['tick', n]]));
+            await caughtUp(c.queen, source, early);
+        }
+        for (const reader of [early, await queue({ from: source, start: 'all' })]) {
+            assert.deepEqual((await copies(c.queen, reader, source)).map((copy) => [copy.transactionId, copy.data]),
+                [['tick', 1], [`tick~${pushed[1].message_id}`, 2], [`tick~${pushed[2].message_id}`, 3]]);
+        }
+    });
+
+    it('extends an id that another source, a push or a delayed push has taken', async () => {
+        const [a, b] = [await queue(), await queue()], reader = await queue({ from: [a, b] });
+        await c.queen.pushItems([{ queue: reader, transactionId: 'own', payload: 1 }, { queue: reader, transactionId: 'late', payload: 1, delaySeconds: 3600 }]);
+        await pushEvents(c.queen, a, [['paid']]);
+        await caughtUp(c.queen, a, reader);
+        await pushEvents(c.queen, b, [['paid'], ['own'], ['late']]);
+        assert.deepEqual(ids(await copies(c.queen, reader, b)), ['own', 'paid', ...extended(await drain(c.queen, b))].sort());
+    });
+
+    it('knows a message again that follows another with its id after a seek back', async () => {
+        const source = await queue({ dedupWindowSeconds: 0 });
+        await pushEvents(c.queen, source, [['tick', 1]]);
+        const reader = await queue({ from: source });
+        await pushEvents(c.queen, source, [['tick', 2]]);
+        await caughtUp(c.queen, source, reader);
+        await seekBack(source, reader);
+        assert.deepEqual((await copies(c.queen, reader, source)).map((copy) => copy.data), [2, 1]);
+    });
+
+    it('copies all when the holders of the ids are too large for one look-up', async () => {
+        const source = await queue(), reader = await queue({ from: source }), names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
+        for (const id of names) await pushEvents(c.queen, reader, [[id, randomBytes(750000).toString('base64')]]);
+        await drain(c.queen, reader);
+        await pushEvents(c.queen, source, names.map((id) => [id]));
+        assert.deepEqual(ids(await copies(c.queen, reader, source)), extended(await drain(c.queen, source)));
+    });
+
+    it('gives one copy to a message that comes by two paths', async () => {
+        const source = await queue(), middle = await queue({ from: source }), last = await queue({ from: [source, middle] });
+        await pushEvents(c.queen, source, [['1']]);
+        await caughtUp(c.queen, source, middle);
+        assert.deepEqual(ids(await copies(c.queen, last, source, middle)), ['1']);
     });
 
     it('adds the suffix once in a chain, so a message that comes by two paths has one copy', async () => {
@@ -56,36 +102,13 @@ describe('a reader with dedupBy message', () => {
         }
     });
 
-    it('stops the metric of the alert, and a seek back brings what was dropped', async () => {
-        const source = await queue(), merging = await queue({ from: source, profile: 'jobs' }), reader = await queue({ from: source, profile: 'jobs', dedupBy: 'message' });
-        await pushEvents(c.queen, source, ORDERS);
-        await caughtUp(c.queen, source, reader);
-        await seekBack(source, reader);
-        await caughtUp(c.queen, source, reader);
-        assert.equal((await copies(c.queen, merging, source)).length, 2);
-        const series = (family, name) => `queen_reader_${family}{queue="${name}",source="${source}"} `;
-        const scrape = await until(async () => {
-            const { text } = await c.queen.get('/metrics/prometheus');
-            return [[reader, 40], [merging, 38]].every(([name, count]) => text.includes(`${series('duplicate_messages_total', name)}${count}\n`)) && text;
-        }, 'the counts');
-        assert.deepEqual([merging, reader].map((name) => scrape.includes(series('last_duplicate_age_seconds', name))), [true, false]);
-        const remedy = async (name) => (await c.queen.get(`/api/v1/resources/queues/${name}/why`)).json.findings.find(({ state }) => state === 'reader_duplicates').remedy;
-        assert.match(await remedy(merging), /set dedupBy to message/);
-        assert.match(await remedy(reader), /only further copies of the same message/);
-
-        for (let run = 0; run < 2; run++) await finish(c, ['configure', merging, 'dedupBy=message']);
-        await seekBack(source, merging);
-        assert.equal((await copies(c.queen, merging, source)).length, 40);
-    });
-
-    it('keeps the option through mode replace and an export, and a file that omits it is warned', async () => {
+    it('keeps the option through mode replace and an export, and a file that omits it resets it', async () => {
         const source = await queue(), reader = await queue({ from: source, dedupBy: 'message' });
         await c.queen.configure(reader, {}, { mode: 'replace' });
         const file = (await c.queen.get(`/api/v1/export?queue=${reader}`)).json;
         assert.equal(file.queues[reader].options.dedupBy, 'message');
         assert.deepEqual((await c.queen.post('/api/v1/apply', file)).json.changes, []);
-        const { warnings } = (await c.queen.post('/api/v1/apply', { queues: { [reader]: { options: { from: source } } } })).json;
-        assert.match(warnings[0].text, /omits dedupBy/);
+        await c.queen.post('/api/v1/apply', { queues: { [reader]: { options: { from: source } } } });
         assert.equal((await stored(reader)).dedupBy, undefined);
     });
 

@@ -123,7 +123,7 @@ describe('a reading queue', () => {
         for (let i = 0; i < 10; i++) await push(source, ...numbered(5000, 'good').map(([id, ...rest]) => [`${i}-${id}`, ...rest]));
         const reader = await queue({ from: source, start: 'all', where: 'data.match exists' });
         await until(async () => await lagOf(c.queen, source, reader) === 1000, 'the other partition is read');
-        await c.queen.configure(reader, { from: null });
+        await c.queen.request('DELETE', `/api/v1/resources/queues/${reader}`);
     });
 
     it('waits during push maintenance', async () => {

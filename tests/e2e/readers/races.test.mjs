@@ -4,7 +4,7 @@ import { before, describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { expireLeases, leaseIsLive } from '../../lib/internals/cursors.mjs';
-import { clearAsLarge, gateClaims, storedIntakes } from '../../lib/internals/reader_claims.mjs';
+import { clearAsLarge, gateClaims, leavingPlaces, storedIntakes } from '../../lib/internals/reader_claims.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { random } from '../../lib/random.mjs';
 import { duringClaims, keeperOf, suspendKeeper } from '../../lib/reader_faults.mjs';
@@ -78,6 +78,14 @@ describe('reading queues under races', () => {
             resume();
         }
         await keeperHasGoneOn();
+    }
+
+    /* Waits until the removed sources are left. Resolves to the [reader, source] pairs of these readers. */
+    async function intakesInLine(readers) {
+        await until(async () => await leavingPlaces(c.instance) === 0, 'the readers have left their removed sources');
+        const { options, links, places } = await storedIntakes(c.instance);
+        assert.deepEqual({ links, places }, { links: options, places: options });
+        return options.map((pair) => pair.split(' < ')).filter(([reader]) => readers.includes(reader));
     }
 
     describe('a keeper that fails', () => {
@@ -157,10 +165,16 @@ describe('reading queues under races', () => {
                 });
             }
 
-            it('nothing arrives after from is removed', async () => {
-                await race(() => c.queen.configure(reader, { from: null }));
-                assert.deepEqual(await held(reader), {});
-            });
+            for (const change of [{ from: null }, { where: 'data = 1' }]) {
+                it(`the claimed messages arrive once after ${JSON.stringify(change)}, and no later one does`, async () => {
+                    await race(async () => {
+                        await c.queen.configure(reader, change);
+                        await push(source, ['3', {}, 'a']);
+                    });
+                    await (change.from === null ? intakesInLine([]) : caughtUp(c.queen, source, reader));
+                    assert.deepEqual(await held(reader), { a: ['1'], b: ['2'] });
+                });
+            }
 
             it('nothing arrives from a deleted source, which does not come back', async () => {
                 await race(() => call('DELETE', `resources/queues/${source}?force=true`));
@@ -218,13 +232,6 @@ describe('reading queues under races', () => {
             const counts = {};
             for (const text of outcomes) counts[text] = (counts[text] ?? 0) + 1;
             return counts;
-        }
-
-        /* Resolves to the [reader, source] pairs of these readers. */
-        async function intakesInLine(readers) {
-            const { options, links, places } = await storedIntakes(c.instance);
-            assert.deepEqual({ links, places }, { links: options, places: options });
-            return options.map((pair) => pair.split(' < ')).filter(([reader]) => readers.includes(reader));
         }
 
         it('cannot close a loop', async () => {

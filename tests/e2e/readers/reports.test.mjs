@@ -12,7 +12,7 @@ import { caughtUp, copies, drain, newQueue, placeOf, pushEvents } from '../../li
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 import { finish } from '../ctl/program.mjs';
 
-const UP_TO_DATE = { oldestUnconsumedAt: null, lag: 0, duplicates: 0, leftOut: 0, obstacle: null, obstacleDetail: null };
+const UP_TO_DATE = { oldestUnconsumedAt: null, lag: 0, duplicates: 0, obstacle: null, obstacleDetail: null };
 
 describe('the reports on reading queues', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true' } });
@@ -255,10 +255,10 @@ describe('the reports on reading queues', () => {
     });
 
     it('warn that a seek back repeats copies', async () => {
-        const [source, reader] = await pair({}, { partitionBy: 'data.to' });
+        const [source, reader] = await pair({}, { where: 'data.to exists' });
         await push(source, ['1']);
         await caughtUp(c.queen, source, reader);
-        for (const state of ['reader_left_out', 'reader_empty']) assert.match((await finding(reader, state)).remedy, /seek .* copies the other matches again/);
+        for (const state of ['reader_no_match', 'reader_empty']) assert.match((await finding(reader, state)).remedy, /seek .* copies the other matches again/);
     });
 
     it('tell both queues of messages that expired before the reader came', async () => {
@@ -273,16 +273,15 @@ describe('the reports on reading queues', () => {
         }
     });
 
-    it('count duplicates and the messages that partitionBy left out', async () => {
-        const [source, reader] = await pair({}, { partitionBy: 'data.user' });
+    it('count the duplicates that dedupBy asks for, which are no finding', async () => {
+        const [source, reader] = await pair({}, { partitionBy: 'data.user', dedupBy: 'transactionId' });
         await push(source, ['1', { user: 'u' }, 'a'], ['1', { user: 'u' }, 'b'], ['2', {}], ['3', { user: true }]);
         await caughtUp(c.queen, source, reader);
         for (const name of [source, reader]) {
-            assert.deepEqual((await why(name)).findings.map(({ state, count }) => [state, count]), [['reader_duplicates', 1], ['reader_left_out', 2]]);
+            assert.deepEqual((await why(name)).findings.map(({ state, count }) => [state, count]), []);
         }
-        assert.deepEqual((await api(`resources/queues/${reader}`)).route.from, [{ queue: source, where: null, ...UP_TO_DATE, duplicates: 1, leftOut: 2 }]);
+        assert.deepEqual((await api(`resources/queues/${reader}`)).route.from, [{ queue: source, where: null, ...UP_TO_DATE, duplicates: 1 }]);
         await scraped(`queen_reader_duplicate_messages_total{queue="${reader}",source="${source}"} 1`);
-        await scraped(`queen_reader_left_out_messages_total{queue="${reader}",source="${source}"} 2`);
 
         await drain(c.queen, reader);
         await c.queen.configure(reader, { partitionBy: 'same', dedupWindowSeconds: 0 });
@@ -294,12 +293,12 @@ describe('the reports on reading queues', () => {
         const tenant = randomUUID(), as = { headers: { 'x-queen-tenant': tenant } };
         const source = 'or"ders', reader = 'b\\ig';
         await c.queen.post('/api/v1/configure', { queue: source }, as);
-        await c.queen.post('/api/v1/configure', { queue: reader, options: { from: source, partitionBy: 'data.user' } }, as);
+        await c.queen.post('/api/v1/configure', { queue: reader, options: { from: source, where: 'data.user exists' } }, as);
         await c.queen.post('/api/v1/push', { items: [{ queue: source, payload: {} }] }, as);
-        await scraped(`queen_reader_left_out_messages_total{queue="b\\\\ig",tenant="${tenant}",source="or\\"ders"} 1`);
+        await scraped(`queen_reader_judged_messages_total{queue="b\\\\ig",tenant="${tenant}",source="or\\"ders"} 1`);
         const path = `resources/queues/${encodeURIComponent(source)}`;
-        assert.deepEqual((await api(path, as)).route.readers, [{ queue: reader, where: null, ...UP_TO_DATE, leftOut: 1 }]);
-        const { findings, groups } = await api(`${path}/why`, as);
+        assert.deepEqual((await api(path, as)).route.readers, [{ queue: reader, where: 'data.user exists', ...UP_TO_DATE }]);
+        const { groups } = await api(`${path}/why`, as), { findings } = await api(`resources/queues/${encodeURIComponent(reader)}/why`, as);
         assert.deepEqual([findings[0].reader, findings[0].source, findings[0].groups, groups[0].reader], [reader, source, [placeOf(reader)], reader]);
     });
 

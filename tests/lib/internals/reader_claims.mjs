@@ -23,6 +23,9 @@ export const waitingClaims = async (instance) =>
 /* Clears a queue as one with many partitions: its messages count as gone at once, and its leases stay until the cleanup. */
 export const clearAsLarge = (instance, queue) => instance.psql(`select from queen.queue_clear_v2(${literal(queue)}, '', '', null, p_small => 0, p_counts => true)`);
 
+/* The places in sources that are no longer listed. */
+export const leavingPlaces = async (instance) => Number(await instance.psql('select count(*) from queen.queue_sources where is_leaving'));
+
 /* Three sorted lists of "READER < SOURCE", which must be equal: by the option from, by queue_sources, and by the groups in the sources. */
 export async function storedIntakes(instance) {
     const pairs = async (sql) => (await rowsOf(instance, sql)).map(({ reader, source }) => `${reader} < ${source}`).sort();

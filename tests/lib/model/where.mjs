@@ -161,7 +161,7 @@ export const holds = (conditions, message) => conditions.every((condition) => {
     return value !== undefined && TESTS[condition.op](value, ...condition.values);
 });
 
-/** The partition that the field names, or undefined if the message is left out. */
+/** The partition that the field names, or undefined if it names none. */
 export function partitionOf(field, message) {
     const value = valueOf(field, message);
     if (!isNumber(value)) return typeof value === 'string' && value !== '' ? value : undefined;

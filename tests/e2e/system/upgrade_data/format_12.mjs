@@ -1,7 +1,7 @@
 // What 1.2.0 was the first to store.
 import assert from 'node:assert/strict';
 import { until } from '../../../lib/queen.mjs';
-import { copies, placeOf, pushEvents } from '../../../lib/readers.mjs';
+import { copies, idsByPartition, placeOf, pushEvents } from '../../../lib/readers.mjs';
 import { get, post, queen, WAIT } from './client.mjs';
 
 const ackOf = ({ transactionId, partitionId, leaseId }, more) => ({ transactionId, partitionId, leaseId, status: 'completed', ...more });
@@ -25,6 +25,20 @@ export const FORMAT_12 = {
             await post(`/api/v1/consumer-groups/${placeOf('apart.copies')}/queues/apart.source/seek`, { timestamp: '2000-01-01T00:00:00Z' });
             assert.equal(await newCopies(), 0);
             assert.deepEqual((await get('/api/v1/resources/queues/apart.copies')).routeCounts.from, [{ queue: 'apart.source', judged: 2, matched: 2 }]);
+        };
+    },
+
+    async 'a reader that merges partitions, and has no dedupBy'() {
+        await queen.configure('merging.source');
+        await queen.configure('merging.copies', { from: 'merging.source', partitionBy: 'data.to' });
+        const newCopies = async (...events) => {
+            const pushed = await pushEvents(queen, 'merging.source', events);
+            return [pushed, idsByPartition(await copies(queen, 'merging.copies', 'merging.source'))];
+        };
+        await newCopies(['paid', { to: 'all' }, 'a']);
+        return async () => {
+            const [[second], received] = await newCopies(['paid', { to: 'all' }, 'b'], ['bare', {}, 'b']);
+            assert.deepEqual(received, { all: [`paid~${second.message_id}`], b: ['bare'] });
         };
     },
 
