@@ -257,7 +257,7 @@ tags:
 
       ## Priorities
 
-      A pop by `namespace` or `task` serves the queue with the highest `priority` first. A queue that does not enforce its priority counts as 0.
+      A pop by `namespace` or `task` serves the queue with the highest `priority` first.
       The order is strict: a busy queue can starve the ones below it.
 
       ## Counts and listings
@@ -1267,8 +1267,7 @@ paths:
         | `maxSize` | Turned off or raised |
         | `retentionKeepLast` | Turned off or lowered |
 
-        Only values in effect count. `"retentionEnabled":false` turns off the first two periods, and an `enforce` without `maxSize` turns off the limit.
-        For a queue without `enforce`, the answering host's `QUEEN_DEFAULT_ENFORCE` decides.
+        Only values in effect count. `"retentionEnabled":false` turns off the first two periods.
       tags: [Queues]
       x-access: read-write
       parameters:
@@ -1593,7 +1592,7 @@ paths:
 
         | Of the queue | Meaning |
         |---|---|
-        | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off or not enforced is null. |
+        | `paused`, `maxConcurrency`, `rateLimit`, `maxDeliveries`, `maxSize` | The options in effect. A limit that is off is null. |
         | `full` | `maxSize` is reached, so a push of one message gets 429. |
         | `schedules` | The `count` of its schedules, up to 1,000, how many are `overdue`, and `nextAt` |
         | `findings` | An `explanation` and a `remedy` for each `state` of the whole queue |
@@ -1711,7 +1710,7 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_retry_pause, no_worker, worker_stuck, starved, reader_behind, reader_empty, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_worker, worker_stuck, starved, reader_behind, reader_empty, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
@@ -1736,13 +1735,6 @@ paths:
                             partition: {type: string}
                             offset: {type: integer}
                             skipped: {type: integer}
-                        options:
-                          type: object
-                          description: In no_retry_pause. Send these options to configure to add a pause.
-                          properties:
-                            enforce: {type: array, items: {type: string}}
-                            retryDelay: {type: integer}
-                        override: {type: boolean, description: 'In no_retry_pause, if the queue is protected. That call then needs override.'}
                   groups:
                     type: array
                     items:
@@ -2225,14 +2217,13 @@ paths:
                       properties:
                         state:
                           type: string
-                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, reader_stuck, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, no_retry_pause, dead_letters, retries_waiting]
+                          enum: [pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, flow_blocked, reader_stuck, full, timers_overdue, schedules_overdue, no_consumer, expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, group_paused, dead_letters, retries_waiting]
                           description: >-
                             A group has at most one finding in a queue, besides no_worker, expired_unread, retries_waiting, schedules_blocked and jobs_failing, which counts the failures among its latest jobs. It is lagging five minutes after the queue's own delay or a retry's pause has passed, or after half of the time that an age limit leaves, if that is sooner.
                             no_consumer counts the messages of a queue to which no group is subscribed, once the oldest has been ready for that long. It includes those that an age limit has deleted unread, until an hour after the last deletion. It leaves out paused queues, and ordered ones that were fetched in the last seven days.
                             no_worker counts the ready jobs of a group for which nobody has polled in a minute, and its oldestSeconds is that wait. The count is 0 if an age limit has just deleted them. Busy consumers, pauses and limits do not cause it.
                             expired_unread gives a group's expiredUnread, until an hour after the last deletion.
                             A pause is listed while messages are pending, and dead letters while the newest is under an hour old.
-                            no_retry_pause has no count. The queue does not pause between retries, and one of its newest 100 dead letters has used up its retries in the last hour.
                             defaults_differ counts the `QUEEN_DEFAULT_*` settings in which the running hosts differ.
                             flow_blocked counts the keys, up to 100, in which a failure blocks a held job of the queue.
                             reader_stuck counts the messages of a source that a fault has kept from a reading queue for over ten seconds.
@@ -6790,14 +6781,13 @@ components:
         leaseTime: {type: integer, format: int32}
         retryLimit: {type: integer, format: int32}
         profile: {type: string, enum: [none, jobs]}
-        spread: {type: integer, minimum: 0, maximum: 4096} # Without leaseScope, 0 makes a job queue serial. null only turns spreading off.
+        spread: {type: integer, minimum: 0, maximum: 4096}
         retryMode: {type: string, enum: [inOrder, later]}
         jobHistory: {type: boolean}
         postponeByPush: {type: boolean}
         leaseScope: {type: string, enum: [partition, message]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
-        enforce: {type: array, maxItems: 3, items: {type: string, enum: [retryDelay, maxSize, priority]}}
         retryDelay: {type: integer, format: int32}
         retryBackoff: {type: integer, minimum: 1, maximum: 100}
         retryDelayMax: {type: integer, minimum: 1, maximum: 2147483647}
@@ -6831,7 +6821,7 @@ components:
         dedupBy: {type: string, enum: [transactionId, message], description: 'Without it, a copy whose transactionId is taken gets ID~MESSAGEID. With message, every copy does. With transactionId, such a match gets no copy.'}
         sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
         ttl: {type: integer, format: int32}
-        retentionSinkHold: {type: string, pattern: '^[A-Za-z0-9._-]{0,64}$'}
+        retentionSinkHold: {type: string, maxLength: 0, pattern: '^[^\x00]*$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
       description: queues.md explains each option. In a request, null restores the default.
     Source:
@@ -6884,13 +6874,12 @@ components:
       required: [name, type, default, optional, keptByReplace, hasEffect, section, description]
       properties:
         name: {type: string}
-        type: {type: string, enum: [integer, boolean, string, choice, choices, rate]}
+        type: {type: string, enum: [integer, boolean, string, choice, rate]}
         format: {type: string, description: 'With sources, the option also takes a list of sources.'}
         default: {description: What applies while nobody sets the option.}
         min: {type: integer, description: 'For a string, min and max count bytes.'}
         max: {type: integer}
         unit: {type: string}
-        pattern: {type: string, description: A regular expression for the whole string.}
         choices: {type: array, items: {type: string}}
         fields:
           type: array
@@ -6906,7 +6895,6 @@ components:
         keptByReplace: {type: boolean}
         hasEffect: {type: boolean}
         jobsDefault: {description: 'The default under the profile jobs, if that sets one.'}
-        needsEnforce: {type: string, description: The option has no effect until enforce lists this word.}
         needsOption: {type: string, description: The option has no effect until this other option is true.}
         section: {type: string}
         description: {type: string}

@@ -16,7 +16,7 @@ create table queen.queues (
     created_at timestamptz not null default now(),
     lease_time int not null default 60,               -- s
     retry_limit int not null default 3,
-    retry_delay int not null default 1000,            -- ms; in effect only if enforced
+    retry_delay int not null default 1000,            -- ms
     dead_letter_queue boolean not null default true,  -- either this or the next column turns dead letters on
     dlq_after_max_retries boolean not null default true,
     delayed_processing int not null default 0,        -- s
@@ -28,12 +28,11 @@ create table queen.queues (
     max_wait_time_seconds int not null default 0,
     encryption_enabled boolean not null default false,
     dedup_window_seconds int not null default 3600,   -- 0 = off
-    priority int not null default 0,                  -- in effect only if enforced
+    priority int not null default 0,
     ttl int not null default 3600,                    -- stored only
-    max_size int not null default 0,                  -- pending messages; in effect only if enforced
+    max_size int not null default 0,                  -- pending messages
     retention_sink_hold text not null default '',
     retention_sink_hold_max_seconds int not null default 604800,
-    enforce text[],                                   -- which of retryDelay, maxSize and priority are in effect
     retry_scope text,                                 -- batch or message
     retry_backoff int,                                -- factor from one retry pause to the next
     retry_delay_max int,                              -- ms
@@ -87,7 +86,7 @@ create trigger queue_changed after insert or update on queues for each row execu
 create constraint trigger queue_created_with_labels after insert on queues deferrable initially deferred for each row when (new.namespace <> '' or new.task <> '') execute function queue_labelled_v1();
 create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
 create constraint trigger queue_relabelled after update on queues deferrable initially deferred for each row when (new.namespace <> old.namespace or new.task <> old.task) execute function queue_labelled_v1();
-create trigger queue_size_limited after update on queues for each row when (new.max_size > 0 and (old.max_size <= 0 or old.enforce is distinct from new.enforce)) execute function queue_size_limited_v1();
+create trigger queue_size_limited after update on queues for each row when (new.max_size > 0 and old.max_size <= 0) execute function queue_size_limited_v1();
 create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
 create trigger sqs_queue_deleted after delete on queues for each row execute function sqs_queue_deleted_v1();
 

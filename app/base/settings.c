@@ -91,39 +91,18 @@ bool settings_list_next(const char **list, struct slice *entry)
     return entry->n > 0;
 }
 
-static bool settings_list_has(const char *list, const char *wanted)
-{
-    for (struct slice word; settings_list_next(&list, &word);)
-        if (slice_is(word, wanted))
-            return true;
-    return false;
-}
-
 /* settings_check_queue_defaults() admits only fixed words, so the texts need no escapes. */
 void settings_queue_defaults(const struct settings *s, struct buf *out)
 {
-    static const char *const enforceable[] = {"retryDelay", "maxSize", "priority"};
     buf_printf(out,
                "{\"QUEEN_DEFAULT_PROFILE\":\"%s\",\"QUEEN_DEFAULT_RETRY_SCOPE\":\"%s\","
-               "\"QUEEN_DEFAULT_MAX_DELIVERIES\":%d,\"QUEEN_DEFAULT_ENFORCE\":\"",
+               "\"QUEEN_DEFAULT_MAX_DELIVERIES\":%d}",
                s->default_profile, s->default_retry_scope, (int)s->default_max_deliveries);
-    size_t start = out->n;
-    for (size_t i = 0; i < sizeof enforceable / sizeof *enforceable; i++)
-        if (settings_list_has(s->default_enforce, enforceable[i]))
-            buf_printf(out, "%s%s", out->n > start ? "," : "", enforceable[i]);
-    BUF_PUT_LITERAL(out, "\"}");
 }
 
 static bool settings_check_queue_defaults(const struct settings *s, struct err *err)
 {
-    struct slice word;
-    for (const char *list = s->default_enforce; settings_list_next(&list, &word);)
-        if (!slice_is(word, "retryDelay") && !slice_is(word, "maxSize") &&
-            !slice_is(word, "priority"))
-            return err_set(err,
-                           "QUEEN_DEFAULT_ENFORCE: \"%.*s\" is not retryDelay, maxSize or priority",
-                           SLICE_ARGS(word));
-    word = slice_of(s->default_profile);
+    struct slice word = slice_of(s->default_profile);
     if (!slice_is(word, "none") && !slice_is(word, "jobs"))
         return err_set(err, "QUEEN_DEFAULT_PROFILE=\"%s\": expected none or jobs",
                        s->default_profile);

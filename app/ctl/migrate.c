@@ -378,8 +378,8 @@ static bool step_apply(PGconn *pg, struct progress *p, struct err *err)
         !migrations_compare(pg, p->known, p->count, &p->ahead, err))
         return false;
     p->finished = p->ahead;
-    return p->ahead ||
-           (privileges_begin(pg, err) && step_change(pg, p, err) && privileges_close(pg, err));
+    return p->ahead || (privileges_begin(pg, err) && migrate_steps_prepare(pg, err) &&
+                        step_change(pg, p, err) && privileges_close(pg, err));
 }
 
 /* A failed step leaves nothing behind. One that is refused a lock begins again. */

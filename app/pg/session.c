@@ -40,8 +40,6 @@ void session_use_queue_defaults(const struct settings *settings)
 /* settings_load() admits only fixed words, so the texts need no quoting. */
 static void session_sql_defaults(struct buf *sql, const struct settings *s, const char *local)
 {
-    if (*s->default_enforce != '\0')
-        buf_printf(sql, ", set_config('queen.enforce', '%s', %s)", s->default_enforce, local);
     if (strcmp(s->default_retry_scope, "message") == 0)
         buf_printf(sql, ", set_config('queen.retry_scope', 'message', %s)", local);
     if (s->default_max_deliveries > 0)

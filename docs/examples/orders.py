@@ -31,7 +31,7 @@ async def make_invoice(order: Json) -> Json:
 
 async def setup(queen: Queen) -> None:
     # A failed order is retried after 0.25, 0.5 and 1 s. Then it becomes a dead letter, and the customer's next order follows.
-    retries = {"retry_limit": 3, "retry_scope": "message", "retry_delay": 250, "retry_backoff": 2, "enforce": ["retryDelay"]}
+    retries = {"retry_limit": 3, "retry_scope": "message", "retry_delay": 250, "retry_backoff": 2}
     await queen.queue(ORDERS).config({"lease_time": 60, **retries}).create()
 
 

@@ -17,8 +17,8 @@ declare namespace Api {
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
     interface Option {
-        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'choices' | 'rate'; format?: 'sources'; default: unknown; section: string; description: string;
-        min?: number; max?: number; unit?: string; choices?: string[]; needsEnforce?: string; needsOption?: string; jobsDefault?: Option['default'];
+        name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'rate'; format?: 'sources'; default: unknown; section: string; description: string;
+        min?: number; max?: number; unit?: string; choices?: string[]; needsOption?: string; jobsDefault?: Option['default'];
     }
     interface QueueRow extends Limits {
         id: string; name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null;
@@ -58,7 +58,7 @@ declare namespace Api {
     interface Why {
         pending: number; deadLetters: number; maintenance: { push: boolean; pop: boolean };
         heldBackBy: string | null; groups: WhyGroup[]; total: number; partitions: Cursor[]; causes: Cause[];
-        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null; options?: Record<string, unknown> }[];
+        maxDeliveries: number | null; findings: { state: string; explanation: string; remedy: string; consumerGroup?: string | null; flowKey?: string; schedules?: string[]; queue?: string | null }[];
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {

@@ -14,7 +14,7 @@ export async function* batchedLoads(instance, seconds) {
   for (const [name, messages] of PUSHES) {
     if (!isSelected(name)) continue;
     const prefix = `limited${messages}`;
-    await configure(instance, `${prefix}-0`, { enforce: ['maxSize'], maxSize: 1e9 });
+    await configure(instance, `${prefix}-0`, { maxSize: 1e9 });
     yield [name, 'push', await measure(instance, { scenario: 'push', prefix, partitions: PARTITIONS, messages, seconds })];
   }
   if (!isSelected(STEP)) return;

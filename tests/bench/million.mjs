@@ -182,9 +182,9 @@ async function requests(queen) {
   }
 
   const configure = (options) => call(queen, 'POST', 'configure', { queue: QUEUE, options });
-  const limited = await timed(() => configure({ enforce: ['maxSize'], maxSize: 10_000_000 }));
-  await reportTimes('request', 'push with maxSize enforced', async () => (failed(limited) ? limited : timed(() => push(queen, [idlePartition()]))));
-  await timed(() => configure({ enforce: [], maxSize: 0 }));
+  const limited = await timed(() => configure({ maxSize: 10_000_000 }));
+  await reportTimes('request', 'push with a maxSize', async () => (failed(limited) ? limited : timed(() => push(queen, [idlePartition()]))));
+  await timed(() => configure({ maxSize: 0 }));
 }
 
 /** @param {Queen} queen @param {string} partitionId of the first partition */

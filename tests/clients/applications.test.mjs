@@ -39,7 +39,7 @@ const FRAMEWORKS = {
 };
 
 for (const [name, framework] of Object.entries(FRAMEWORKS)) describe(`jobs in ${name}`, { timeout: 600000, concurrency: 4 }, () => {
-    const context = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+    const context = useQueen({ workers: 1, defaultPause: true, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
     const servers = [];
     let project, token, env, app, worker, probe;
 

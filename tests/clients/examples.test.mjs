@@ -19,7 +19,7 @@ const SAMPLE_INVOICES = {
 };
 
 describe('docs/examples/orders.py', { timeout: 600000 }, () => {
-    const context = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+    const context = useQueen({ workers: 1, defaultPause: true, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
     let python, token;
     before(async () => {
         python = await pythonWith('queen-2');
@@ -72,7 +72,7 @@ describe('docs/examples/orders.py', { timeout: 600000 }, () => {
         assert.deepEqual((await read('dlq?queue=shop.orders')).messages.map((m) => [m.transactionId, m.errorMessage]),
             [['order-2', 'the amount must be positive']]);
         const { options } = await read('resources/queues/shop.orders');
-        assert.deepEqual([options.enforce, options.retryDelay, options.retryBackoff], [['retryDelay'], 250, 2]);
+        assert.deepEqual([options.retryDelay, options.retryBackoff], [250, 2]);
     });
 
     for (const [when, signal, during, billed] of [['in mid-batch', 'SIGTERM', 'transaction', 1], ['while a batch is on its way', 'SIGINT', 'pop', 0]]) {

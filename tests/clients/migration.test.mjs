@@ -10,7 +10,7 @@ const LEAST_PAUSE_SECONDS = 0.95;
 
 async function observe(t, env) {
     const python = await pythonWith('queen-2');
-    const instance = await startInstance({ workers: 1, env });
+    const instance = await startInstance({ workers: 1, defaultPause: true, env });
     t.after(() => instance.stop());
     const output = await run(python, [`${checkout}/tests/clients/python/migration.py`, instance.url], { env: { ...process.env, NO_PROXY: '127.0.0.1' } });
     return JSON.parse(output.split('\n').find((line) => line.startsWith('{')));

@@ -115,8 +115,8 @@ describe('dashboard on what jobs have done', () => {
         }
         await input('jobHistory').uncheck();
         await ui.confirm('Create a queue', 'Create', 'Created made');
-        const { profile, jobHistory, retryDelay, enforce } = (await queen.get('/api/v1/resources/queues/made')).json.options;
-        assert.deepEqual([profile, jobHistory, retryDelay, enforce.sort()], ['jobs', false, 5, ['maxSize', 'priority', 'retryDelay']]);
+        const { profile, jobHistory, retryDelay } = (await queen.get('/api/v1/resources/queues/made')).json.options;
+        assert.deepEqual([profile, jobHistory, retryDelay], ['jobs', false, 5]);
     });
 
     it('says why a history or a result is missing', async () => {

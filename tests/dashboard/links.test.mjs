@@ -87,7 +87,7 @@ describe('dashboard links and the Jobs page', () => {
         'retries that are due': [() => failed('due', 'failed').then(() => hastenJobs(queen, 'due')), ['See the errors']],
         'dropped jobs': [() => failed('dropped', 'failed', { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false }), ['See the errors']],
         'retries in an ordered queue': [async () => {
-            await queen.configure('ordered', { retryMode: 'later', retryDelay: 1000 * HOUR, enforce: ['retryDelay'] });
+            await queen.configure('ordered', { retryMode: 'later', retryDelay: 1000 * HOUR });
             await queen.push('ordered', ['a']);
             await (await queen.take('ordered', ['a'], GROUP)).ack([['a', 'failed', 'broke']]);
         }, ['See the retries']],

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { dormantOptions, withEnforce } from '../../nginx/dashboard/core/enforce.js';
 import { hostAdvice, queueAdvice } from '../../nginx/dashboard/core/findings.js';
 import { flowMeter } from '../../nginx/dashboard/core/flow.js';
 
@@ -32,28 +31,6 @@ describe('advice', () => {
             const { page, query, subject } = queueAdvice({ state, queue: 'q', consumerGroup: '__QUEUE_MODE__', count: 1, oldestSeconds: 9 });
             assert.deepEqual([page, query, subject], [expected, { queue: 'q', consumerGroup: '__QUEUE_MODE__' }, 'q']);
         }
-    });
-});
-
-describe('enforce', () => {
-    const described = (host = []) => [{ name: 'leaseTime' }, { name: 'enforce', default: host }, { name: 'maxSize', needsEnforce: 'maxSize' },
-        { name: 'retryDelay', needsEnforce: 'retryDelay' }, { name: 'retryBackoff', needsEnforce: 'retryDelay' }];
-
-    for (const [what, host, stored, changes, expected] of [
-        ['adds each word once', [], {}, { retryDelay: 5, retryBackoff: 2, maxSize: 9 }, ['maxSize', 'retryDelay']],
-        ["keeps the queue's words", ['retryDelay'], { enforce: ['priority'] }, { retryBackoff: 2 }, ['priority', 'retryDelay']],
-        ["keeps the host's words", ['priority'], {}, { maxSize: 9 }, ['priority', 'maxSize']],
-        ['keeps the words that the user ticked', [], {}, { maxSize: 9, enforce: ['priority'] }, ['priority', 'maxSize']],
-        ['goes on following a host that has the word', ['maxSize'], {}, { maxSize: 9 }, undefined],
-        ['adds nothing for other options or an emptied one', [], { maxSize: 9 }, { leaseTime: 5, retryDelay: null }, undefined],
-        ['leaves out a word that the user removed', [], { enforce: ['maxSize'] }, { maxSize: 9, enforce: [] }, []],
-    ]) {
-        it(what, () => assert.deepEqual(withEnforce(described(host), stored, changes), { ...changes, ...(expected && { enforce: expected }) }));
-    }
-
-    it('tells which options have no effect', () => {
-        assert.deepEqual(dormantOptions(described(['maxSize']), {}), ['retryDelay', 'retryBackoff']);
-        assert.deepEqual(dormantOptions(described(['maxSize']), { enforce: ['retryDelay'] }), ['maxSize']);
     });
 });
 

@@ -152,7 +152,7 @@ describe('dashboard on call', () => {
     });
 
     it('shows the last error and a full queue, and what a clear skips', async () => {
-        await queen.configure('full', { maxSize: 2, enforce: ['maxSize'] });
+        await queen.configure('full', { maxSize: 2 });
         await queen.push('full', ['a', 'b']);
         await (await queen.take('full', ['a'], BILLING)).ack([['a', 'failed', MARKUP]]);
         await ui.visit('queue', { queue: 'full' });
@@ -229,10 +229,9 @@ describe('dashboard on call', () => {
         await ui.type('rateLimit seconds', '60');
         await ui.type('namespace', MARKUP);
         await page.getByLabel('retryScope').selectOption('message');
-        await page.getByRole('group', { name: 'enforce' }).getByLabel('maxSize').check();
         await page.getByLabel('retentionEnabled').check();
         assert.deepEqual((await configureSent(() => ui.confirm('Create a queue', 'Create', `Created ${MARKUP}`))).options, {
-            leaseTime: 45, rateLimit: { messages: 100, perSeconds: 60 }, namespace: MARKUP, retryScope: 'message', enforce: ['maxSize'], retentionEnabled: true,
+            leaseTime: 45, rateLimit: { messages: 100, perSeconds: 60 }, namespace: MARKUP, retryScope: 'message', retentionEnabled: true,
         });
         assert.equal(await ui.figure('leaseTime').innerText(), '45');
     });
@@ -250,19 +249,6 @@ describe('dashboard on call', () => {
         await ui.press('Save');
         await ui.sees('protected meanwhile', ui.dialog);
         assert.equal((await options(MARKUP)).leaseTime, 300);
-    });
-
-    it('makes a saved maxSize work, also one that was stored without effect', async () => {
-        await queen.configure('capped', { maxSize: 1 });
-        await queen.push('capped', ['a']);
-        await ui.visit('queue', { queue: 'capped', tab: 'options' });
-        await ui.sees('not enforced', ui.figure('maxSize'));
-        await ui.press('Edit options');
-        await page.getByRole('spinbutton', { name: 'maxSize' }).fill('1');
-        await queen.configure('capped', { enforce: ['priority'] });
-        await ui.confirm('The stored value, 1, has no effect', 'Save', 'Saved');
-        assert.deepEqual((await options('capped')).enforce.sort(), ['maxSize', 'priority']);
-        assert.equal((await queen.post('/api/v1/push', { items: [{ queue: 'capped', payload: 1 }] })).status, 429);
     });
 
     it('changes no number when the user scrolls the form', async () => {

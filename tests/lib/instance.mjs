@@ -10,8 +10,9 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { skipDefaultPause } from './internals/default_pause.mjs';
 import { freePort } from './ports.mjs';
-import { Sessions } from './query.mjs';
+import { query, Sessions } from './query.mjs';
 import { until } from './wait.mjs';
 
 export { freePort };
@@ -42,6 +43,8 @@ export function signal(pids, name) {
     }
 }
 
+const privateServer = (runDir) => ({ host: path.join(runDir, 'postgres'), user: 'queen', database: 'queen' });
+
 export class Instance {
     #sessions;
 
@@ -51,7 +54,7 @@ export class Instance {
         this.runDir = runDir;
         this.env = env; // what the instance's processes were started with
         this.owned = owned;
-        this.#sessions = new Sessions({ host: path.join(runDir, 'postgres'), user: 'queen', database: 'queen' });
+        this.#sessions = new Sessions(privateServer(runDir));
     }
 
     /* Process ids by kind, as they are now: {worker: [..], flusher: [..], keeper: [..], nginx: [..]
@@ -153,8 +156,9 @@ export class Instance {
 }
 
 /* options: workers, env (settings of the programs), port (default: a free one), shared, up (false: the caller starts it),
- * migrated (true: it starts from the copy of a migrated cluster, whatever its settings). */
-export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true, migrated = false } = {}) {
+ * migrated (true: it starts from the copy of a migrated cluster, whatever its settings),
+ * defaultPause (true: queues with the default retryDelay pause, as a user's do; see tests/README.md). */
+export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true, migrated = false, defaultPause = false } = {}) {
     if (shared && process.env.QUEEN_TEST_URL && process.env.QUEEN_TEST_RUN_DIR) {
         return new Instance({ url: process.env.QUEEN_TEST_URL, runDir: process.env.QUEEN_TEST_RUN_DIR, env: { ...process.env }, owned: false });
     }
@@ -173,6 +177,9 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     try {
         if (migrated || hasUsualCluster(instance)) await copyEmptyCluster(runDir, instance.env);
         if (up) await instance.up();
+        if (up && !defaultPause && (migrated || hasUsualCluster(instance)) && !instance.env.QUEEN_DATABASE_URL) {
+            await skipDefaultPause({ psql: (sql) => query(privateServer(runDir), sql) });
+        }
     } catch (error) {
         await instance.stop().catch(() => {});
         throw error;

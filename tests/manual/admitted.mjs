@@ -11,6 +11,30 @@
 /** @type {Entry[]} */
 export const ADMITTED = [
     {
+        file: 'tests/e2e/docs/commands.test.mjs',
+        test: 'none of them raised a warning about its input',
+        error: /input ignored or adjusted/,
+        changelog: 'Remove `enforce`',
+    },
+    {
+        file: 'tests/clients/examples.test.mjs',
+        test: 'raised no warning about its input',
+        error: /input ignored or adjusted/,
+        changelog: 'Remove `enforce`',
+    },
+    {
+        file: 'tests/clients/examples.test.mjs',
+        test: 'bills orders that were placed twice once, and retries the poison order until it is a dead letter',
+        error: /'retryDelay'/,
+        changelog: 'Remove `enforce`',
+    },
+    ...['configure', 'apply'].flatMap((way) => ['a new', 'an existing'].map((queue) => ({
+        file: 'tests/e2e/docs/statements.test.mjs',
+        test: `${way} warns that spread 0 makes ${queue} job queue serial, and null undoes it`,
+        error: /gave 200 .*expected 204/,
+        changelog: '`spread: 0` no longer makes a job queue serial',
+    }))),
+    {
         file: 'tests/e2e/docs/migration.test.mjs',
         test: 'confines a caller by the claim of its token, and not by X-Queen-Scope',
         error: /403 !== 204/,

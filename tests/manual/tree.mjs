@@ -26,6 +26,9 @@ const EDITS = [
     ['tests/clients/installed.mjs', "'es2022'", "'esnext'"],
     ['tests/clients/installed.mjs', "'node16'", "'nodenext', '--types', 'node'"],
     ['tests/clients/packages.test.mjs', "'--python-version', '3.10', ", ''],
+    // Whether the default pause has ended by this pop depends on the time, so no entry could admit the difference.
+    ['tests/e2e/docs/statements.test.mjs', 'await c.queen.take(queue, [next], { batch: 1 });',
+        'await c.queen.take(queue, [next], { batch: 1 }, PATIENT);'],
     // Today's requirements have one Django.
     ['tests/clients/library_django.test.mjs', "import { django5, django6 } from './django_versions.mjs';", `
         import { pythonWith } from './venv.mjs';
@@ -44,8 +47,12 @@ export async function prepareTree(tree) {
         fs.symlinkSync(path.join(checkout, name), path.join(tree, name));
     }
     // Only today's helper knows how to start today's broker.
-    fs.writeFileSync(path.join(tree, 'tests/lib/instance.mjs'),
-        `export * from ${JSON.stringify(import.meta.resolve('../lib/instance.mjs'))};\nexport const checkout = ${JSON.stringify(tree)};\n`);
+    const helper = JSON.stringify(import.meta.resolve('../lib/instance.mjs'));
+    fs.writeFileSync(path.join(tree, 'tests/lib/instance.mjs'), `
+        import { startInstance as start } from ${helper};
+        export * from ${helper};
+        export const checkout = ${JSON.stringify(tree)};
+        export const startInstance = (options) => start({ ...options, defaultPause: true });`);
     for (const [name, text, replacement] of EDITS) {
         const file = path.join(tree, name), source = fs.readFileSync(file, 'utf8');
         assert.ok(source.includes(text), `the release's ${name} lacks ${text}; update tests/manual/tree.mjs`);

@@ -49,7 +49,7 @@ declare
     c_queue constant text := 'limited.' || p_behind;
     v_id uuid;
 begin
-    perform pg_temp.configure(c_queue, '{"maxSize": 5, "enforce": ["maxSize"]}'), pg_temp.push_wide(c_queue, p_behind);
+    perform pg_temp.configure(c_queue, '{"maxSize": 5}'), pg_temp.push_wide(c_queue, p_behind);
     while pg_temp.pop(c_queue, 'w', 1000, 1000, p_auto => true) like '%:%' loop end loop;
     perform pg_temp.upkeep(), pg_temp.push(c_queue, 'p', '{a,b}');
     v_id := (select id from queen.queues where name = c_queue);

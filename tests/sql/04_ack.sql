@@ -2,11 +2,12 @@
 begin;
 \ir helpers.psql
 select no_plan();
+select pg_temp.retry_at_once() \g /dev/null
 
 -- A queue with messages a..j (two segments, a-d and e-j), of which w leases the first p_budget.
 create function pg_temp.batch(p_queue text, p_budget int default 10, p_options jsonb default '{}') returns text language plpgsql as $$
 begin
-    perform pg_temp.configure(p_queue, p_options);
+    perform pg_temp.configure(p_queue, '{"retryDelay": 0}' || p_options);
     perform pg_temp.push(p_queue, 'p', '{a,b,c,d}');
     perform pg_temp.push(p_queue, 'p', '{e,f,g,h,i,j}');
     return pg_temp.pop(p_queue, 'w', p_budget);
@@ -111,7 +112,7 @@ select is(pg_temp.ack('l2', 'w', string_agg(i || ':completed', ' ') || ' a:compl
 from (select 'g' || n as i from generate_series(1, 40) n) g;
 
 -- Ids that occur twice (no window): the copy above the cursor is acked
-select pg_temp.configure('twice', '{"dedupWindowSeconds":0}');
+select pg_temp.configure('twice', '{"dedupWindowSeconds":0,"retryDelay":0}');
 select pg_temp.push('twice', 'p', '{a,b}'), pg_temp.push('twice', 'p', '{a,c,a}');
 select is(pg_temp.pop('twice', 'w', 2), 'p:a,b', 'the first copy');
 select is(pg_temp.ack('twice', 'w', 'a:completed'), 'done acked=1', 'the lowest copy in the span');

@@ -16,7 +16,7 @@ select is(pg_temp.conf('implicit.queue', '{"options":{"ttl":5}}') -> 'options' -
 select is(pg_temp.conf('implicit.queue', '{}') ->> 'namespace', 'implicit', 'its namespace, too');
 
 -- Merge
-select is(pg_temp.conf('q', '{"namespace":"n","task":"t","options":{"leaseTime":7,"deadLetterQueue":false,"retentionSinkHold":"x.Y_z-9"}}')
+select is(pg_temp.conf('q', '{"namespace":"n","task":"t","options":{"leaseTime":7,"deadLetterQueue":false,"retentionSinkHold":""}}')
           #- '{options,ttl}' ->> 'namespace', 'n', 'namespace and task beside the options');
 select is(pg_temp.conf('q', '{"options":{"retryLimit":1}}') -> 'options' -> 'leaseTime', '7', 'an absent key keeps its value');
 select is(pg_temp.conf('q', '{"options":{"leaseTime":null,"deadLetterQueue":null,"retentionSinkHold":null,"namespace":null},"task":null}') - 'options', pg_temp.conf('q', '{}') - 'options', 'null');

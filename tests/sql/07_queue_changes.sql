@@ -16,7 +16,7 @@ end
 $$;
 
 select is(pg_temp.waits('q', options::jsonb), waits, format('%s: %s', options, waits)) from (values
-    ('{"maxSize": 5}', false), ('{"enforce": ["maxSize"]}', true), ('{"maxSize": 5}', false), ('{"maxSize": 6}', true), ('{"maxSize": 0}', false),
+    ('{"maxSize": 5}', true), ('{"maxSize": 5}', false), ('{"maxSize": 6}', true), ('{"maxSize": 0}', false),
     ('{"leaseScope": "message"}', true), ('{"spread": 2}', true), ('{"spread": 2}', false), ('{"spread": 0}', true),
     ('{"encryptionEnabled": true}', true), ('{}', false), ('{"encryptionEnabled": false}', true)) as steps (options, waits);
 

@@ -2,8 +2,8 @@
 \ir sessions.psql
 select no_plan();
 
-select pg_temp.configure(q, '{"maxSize": 3, "enforce": ["maxSize"]}') from unnest('{q,r}'::text[]) as q \g /dev/null
-select pg_temp.configure('free', '{"maxSize": 1}'), pg_temp.push('q', 'p', '{a}') \g /dev/null
+select pg_temp.configure(q, '{"maxSize": 3}') from unnest('{q,r}'::text[]) as q \g /dev/null
+select pg_temp.configure('free', '{}'), pg_temp.push('q', 'p', '{a}') \g /dev/null
 
 create function pg_temp.take(p_queue text, p_count int) returns text language sql as $$
     select format($f$select queen.queue_room_take_v1('{%s}', '{%s}', '{0}', '{}', '{}')::text$f$, p_queue, p_count) $$;
@@ -31,8 +31,8 @@ select is(pg_temp.fetch('b'), 'false', 'and then counts what was stored');
 
 select is((select string_agg(name, ' ' order by name) from queen.queues_limited_v2(0)), 'q r', 'workers get the list of limited queues');
 
-insert into queen.queues (id, name, namespace, task, max_size, enforce)
-select gen_random_uuid(), 'many' || n, '', '', 1, '{maxSize}' from generate_series(1, 1001) as n;
+insert into queen.queues (id, name, namespace, task, max_size)
+select gen_random_uuid(), 'many' || n, '', '', 1 from generate_series(1, 1001) as n;
 select pg_temp.do('a', 'begin');
 select is(pg_temp.on('a', $$select queen.queue_room_take_v1(array_agg('many' || n), array_agg(1), array_agg(0), '{}', '{}')::text
                             from generate_series(1, 1001) as n$$), 'true', 'a request for very many queues');

@@ -5,7 +5,7 @@ select pg_temp.hurry();
 
 create function pg_temp.id(p_queue text) returns uuid language sql as $$ select id from queen.queues where name = p_queue $$;
 create function pg_temp.limit_to(p_queue text, p_size int) returns void language sql as $$
-    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size, 'enforce', '["maxSize"]'::jsonb)) $$;
+    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size)) $$;
 create function pg_temp.bound(p_queue text) returns int language sql as $$ select queen.queue_size_v1(pg_temp.id(p_queue), 100000, true)::int $$;
 create function pg_temp.recount(p_queue text) returns int language sql as $$
     select queen.queue_size_forget_v1(pg_temp.id(p_queue));

@@ -19,7 +19,7 @@ create function pg_temp.is_flat(p_what text, p_call text, p_kind text) returns t
     select cmp_ok(pg_temp.reads(p_call, p_kind || '.1000'), '<=', pg_temp.reads(p_call, p_kind || '.250') + 10, p_kind || ': ' || p_what) $$;
 create function pg_temp.id(p_queue text) returns uuid language sql as $$ select id from queen.queues where name = p_queue $$;
 create function pg_temp.limit_to(p_queue text, p_size int) returns void language sql as $$
-    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size, 'enforce', '["maxSize"]'::jsonb)) $$;
+    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size)) $$;
 -- A whole request, and a segment for a known partition.
 create function pg_temp.whole(p_queue text, p_partition text default 'p1001') returns boolean language sql as $$
     select case when queen.queue_room_take_v1(array[p_queue], '{1}', '{0}', '{}', '{}')

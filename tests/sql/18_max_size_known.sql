@@ -3,7 +3,7 @@
 select no_plan();
 
 create function pg_temp.limited(p_queue text, p_size int) returns void language sql as $$
-    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size, 'enforce', '["maxSize"]'::jsonb));
+    select pg_temp.configure(p_queue, jsonb_build_object('maxSize', p_size));
     select pg_temp.push_each(p_queue, '{p,other}', 'first') $$;
 -- A statement that pushes so many messages to each partition, and lists the counts that it stored.
 create function pg_temp.allocate(p_ids uuid[], p_counts int[], p_request uuid default gen_random_uuid(), p_limited boolean default true)

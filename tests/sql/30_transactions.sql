@@ -2,6 +2,7 @@
 begin;
 \ir helpers.psql
 select no_plan();
+select pg_temp.retry_at_once() \g /dev/null
 
 -- One call. pushes 'q/p:a,b r/p:c', acks 'q:a:completed b:failed|r:c' (queue of partition p, group g; a
 -- lease after @: 'q@w:...'), leases 'w1 w2', whole 'q=5' (recognised: batch end). Answers 'ok ...' or the refusal.

@@ -28,7 +28,7 @@ exception when sqlstate 'P0002' then
 end $$;
 
 select pg_temp.push('in', 'p', '{a}'), pg_temp.pop('in', 'w'), pg_temp.push('out', 'p', '{old}'),
-       pg_temp.configure('out', '{"enforce": ["maxSize"], "maxSize": 2}') \g /dev/null
+       pg_temp.configure('out', '{"maxSize": 2}') \g /dev/null
 
 -- A step that uses every part but the letters.
 select format($$ {

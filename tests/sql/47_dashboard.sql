@@ -17,15 +17,15 @@ create function pg_temp.timer(p_queue text, p_key text, p_in interval default '1
 \o /dev/null
 select pg_temp.push(q, 'p', '{a,b,c}'), pg_temp.pop(q, 'w', 2, p_lease => 900)
 from unnest(array['loop', 'slow', 'late', 'delayed', 'full', 'paused', 'resting', 'dead', pg_temp.theirs('late')]) as q;
-select pg_temp.configure('full', '{"maxSize": 3}'), pg_temp.configure('empty', '{"paused": true}'), pg_temp.timer('unborn', 'a');
+select pg_temp.configure('full', '{"maxSize": 4}'), pg_temp.configure('empty', '{"paused": true}'), pg_temp.timer('unborn', 'a');
 select pg_temp.expire('loop'), pg_temp.pop('loop', 'w', 2, p_lease => 900);
 \o
-select is(pg_temp.findings(), '', 'work in progress, one expiry, a limit that is not enforced and an empty paused queue need no attention');
+select is(pg_temp.findings(), '', 'work in progress, one expiry, a limit that is not reached and an empty paused queue need no attention');
 
 \o /dev/null
 select pg_temp.expire('loop'), pg_temp.push('loop', 'other', '{x}'), pg_temp.age('loop', 'other', '1 hour');
 update queen.log_consumers set expiries_since_late_ack = 0 where partition_id = pg_temp.pid('slow');
-select pg_temp.configure('delayed', '{"delayedProcessing": 600}'), pg_temp.configure('full', '{"enforce": ["maxSize"]}'),
+select pg_temp.configure('delayed', '{"delayedProcessing": 600}'), pg_temp.configure('full', '{"maxSize": 3}'),
        pg_temp.configure('paused', '{"paused": true}');
 select pg_temp.age(q, 'p', '11 minutes') from unnest(array['late', 'delayed', 'paused', 'resting', pg_temp.theirs('late')]) as q;
 update queen.queues set paused_groups = '{g}' where name = 'resting';

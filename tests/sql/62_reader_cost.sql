@@ -91,7 +91,7 @@ select cmp_ok(pg_temp.claim_among(1200), '<=', pg_temp.claim_among(100) + 10, 'a
 create function pg_temp.size_beside(p_behind int) returns bigint language plpgsql as $$
 declare c_source constant text := 'limited ' || p_behind;
 begin
-    perform pg_temp.configure(c_source, '{"maxSize": 5, "enforce": ["maxSize"]}'), pg_temp.read(c_source || ' reader', c_source);
+    perform pg_temp.configure(c_source, '{"maxSize": 5}'), pg_temp.read(c_source || ' reader', c_source);
     perform pg_temp.push_wide(c_source, p_behind);
     while pg_temp.pop(c_source, 'w', 1000, 1000, p_auto => true) like '%:%' loop end loop;
     perform pg_temp.upkeep(), pg_temp.push(c_source, 'p', '{a,b}');

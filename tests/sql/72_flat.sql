@@ -25,7 +25,7 @@ begin
     insert into costs values (p_stage, p_route, v_after.rows - v_before.rows, v_after.buffers - v_before.buffers);
 end $$;
 
-select pg_temp.configure('n.q', '{"maxSize": 100000, "enforce": ["maxSize"], "retentionEnabled": true, "retentionSeconds": 9999, "completedRetentionSeconds": 9999}');
+select pg_temp.configure('n.q', '{"maxSize": 100000, "retentionEnabled": true, "retentionSeconds": 9999, "completedRetentionSeconds": 9999}');
 select pg_temp.pop('n.q', 'w', p_group => g) from unnest('{g,h,i}'::text[]) as g;
 select pg_temp.push('n.q', 'busy' || n, array['x', 'y']) from generate_series(1, 12) as n \g /dev/null
 select pg_temp.pop('n.q', 'dead', 1, 1, 'h', 'busy2'), pg_temp.file('n.q', 'dead', 0, p_group => 'h', p_partition => 'busy2');

@@ -2,6 +2,7 @@
 begin;
 \ir helpers.psql
 select no_plan();
+select pg_temp.retry_at_once() \g /dev/null
 select pg_temp.hurry();
 
 create function pg_temp.set_clock_back() returns void language sql as $$
@@ -52,11 +53,11 @@ select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'acked'), 'acked:b', 'none behind an 
 select is(pg_temp.pop('q', 'w', 1, 1, 'g', 'failed'), 'failed:f', 'and no retry');
 
 -- The ack decides whether a retry pauses.
-select set_config('queen.enforce', 'retryDelay', true), pg_temp.configure('paused', '{"retryDelay": 3600000}') \g /dev/null
+select pg_temp.configure('paused', '{"retryDelay": 3600000}') \g /dev/null
 select pg_temp.push('paused', 'p', '{a}'), pg_temp.pop('paused', 'w', p_partition => 'p') \g /dev/null
 select pg_temp.ack('paused', 'w', 'a:failed') \g /dev/null
-select set_config('queen.enforce', '', true) \g /dev/null
-select matches(pg_temp.pop('paused', 'w', p_partition => 'p'), '^wait', 'a pause also holds on a host that enforces no retryDelay');
+select pg_temp.configure('paused', '{"retryDelay": 0}') \g /dev/null
+select matches(pg_temp.pop('paused', 'w', p_partition => 'p'), '^wait', 'a pause also holds after retryDelay has become 0');
 
 -- Removal while the consumers poll.
 select pg_temp.pop('gone', 'w', p_mode => 'new'), pg_temp.pop('gone', 'w', p_group => 'all'), pg_temp.push_wide('gone', 600) \g /dev/null

@@ -29,8 +29,8 @@ create temp table kinds (kind text, options jsonb, nacked boolean);
 insert into kinds values
     ('leased', '{}', false), ('limited', '{"rateLimit": {"messages": 9999, "perSeconds": 1}}', false),
     ('delayed', '{"delayedProcessing": 3600}', false), ('window', '{"windowBuffer": 3600}', false),
-    ('paused', '{"retryDelay": 3600000, "enforce": ["retryDelay"]}', true),
-    ('retry', '{"retryDelay": 3600000, "enforce": ["retryDelay"], "retryMode": "later"}', true);
+    ('paused', '{"retryDelay": 3600000}', true),
+    ('retry', '{"retryDelay": 3600000, "retryMode": "later"}', true);
 
 -- A queue whose partitions p1001 and following have each been held for a minute.
 create function pg_temp.hold(p_queue text, p_kind text, p_count int default 40) returns void language sql as $$

@@ -77,7 +77,7 @@ select is(pg_temp.ack('c', 'w9', 'k:failed'), 'done released', 'a nack releases'
 select is(pg_temp.cursor('c'), 'committed 7 retries 1 attempts 1', 'and moves nothing');
 select is(pg_temp.rows($$select claim, pg_temp.served(blob, start_idx, take), conflation, conflated from queen.log_pop_multi_v1('{c,c}', '{null,null}', '{n1,n2}', '{9,9}', '{9,9}', '{0,0}', '{w,v}', '{f,f}', '{all,all}', '{"",""}', '{t,f}', null, '{1,1}')
     order by claim, served$$), '(1,k,t,9) (2,"a,b",f,) (2,"d,e,f",f,) (2,g,f,) (2,"h,i",f,) (2,j,f,)', 'conflating and ordinary claims in one call');
-select pg_temp.configure('again', '{"dedupWindowSeconds":0}');
+select pg_temp.configure('again', '{"dedupWindowSeconds":0,"retryDelay":0}');
 select pg_temp.push('again', 'p', '{c}'), pg_temp.push('again', 'p', '{b}'), pg_temp.push('again', 'p', '{c}');
 select is(pg_temp.claim('again', 'w', 10, 1, 0, true), 'p:c +2 conflates', 'the newest has an id that an older one had');
 select is(pg_temp.ack('again', 'w', 'c:failed'), 'done released', 'released');

@@ -2,6 +2,7 @@
 begin;
 \ir helpers.psql
 select no_plan();
+select pg_temp.retry_at_once() \g /dev/null
 
 create function pg_temp.cursors() returns bigint language sql as $$
     select count(distinct (select jsonb_object_agg(key, case when key like '%\_at' then to_jsonb(value = 'null') else value end)

@@ -26,7 +26,7 @@ declare
     v_leased int := 0;
     v_fate float8;
 begin
-    perform setseed(0.2), pg_temp.configure('q', '{"retryLimit": 1000}'), pg_temp.push('q', 'p', '{first}');
+    perform setseed(0.2), pg_temp.configure('q', '{"retryLimit": 1000, "retryDelay": 0}'), pg_temp.push('q', 'p', '{first}');
     perform pg_temp.pop('q', 'w', p_group => g, p_auto => true) from unnest(c_groups) as g;
     for i in 1 .. p_rounds loop
         select served into v_served

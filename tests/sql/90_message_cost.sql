@@ -64,7 +64,7 @@ select cmp_ok(c.read + c.written, '<=', p.read + p.written + v.more, p.what || '
 from plain p,
      (values ('beside 50 recently written partitions', '{}'::jsonb, 50, 2),
              ('without a dedup window', '{"dedupWindowSeconds": 0}', 1, 2),
-             ('below a maxSize', '{"maxSize": 100, "enforce": ["maxSize"]}', 1, 15),
+             ('below a maxSize', '{"maxSize": 100}', 1, 15),
              ('below a rateLimit', '{"rateLimit": {"messages": 1000, "perSeconds": 3600}}', 1, 10),
              ('below a maxConcurrency', '{"maxConcurrency": 100}', 1, 25)) as v (what, options, others, more),
      pg_temp.settled(p.options || v.options, v.others) as c;

@@ -112,8 +112,6 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
     if (is_json &&
         (strcmp(type, "string") != 0 || json.type == JSON_STRING || json.type == JSON_NULL))
         buf_put_slice(out, json.raw);
-    else if (strcmp(type, "choices") == 0)
-        setting_write_words(out, text);
     else if (unit_ms > 0 && duration_parse(text, unit_ms, &count))
         buf_put_int(out, count);
     else if (strcmp(type, "rate") != 0 || !setting_write_rate(arena, out, text))
@@ -138,11 +136,8 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
             return by_type_or_unit[i][1];
     const char *example = "";
     struct json_value choice;
-    for (struct json_iter it = answer_each(entry, "choices"); json_next(&it, &choice);) {
-        const char *word = answer_text(arena, choice, "");
-        bool joins = *example != '\0' && strcmp(type, "choices") == 0;
-        example = joins ? answer_format(arena, "%s,%s", example, word) : word;
-    }
+    for (struct json_iter it = answer_each(entry, "choices"); json_next(&it, &choice);)
+        example = answer_text(arena, choice, "");
     return example;
 }
 

@@ -10,8 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OPTION_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
 static const struct column group_columns[] = {
     {"GROUP", "name", COLUMN_GROUP},
     {"PENDING", "pending", COLUMN_NUMBER},
@@ -85,29 +83,6 @@ static void why_print_limits(struct json_value why)
                        answer_int(why, "maxDeliveries"));
 }
 
-/* The options of a finding no_retry_pause, as arguments of queenctl configure. */
-static void why_suggest_pause(struct arena *arena, const struct options *options,
-                              struct json_value finding)
-{
-    const char *arguments = "";
-    struct json_value word;
-    for (struct json_iter it = answer_each(finding, "options.enforce"); json_next(&it, &word);) {
-        const char *name = answer_text(arena, word, "");
-        if (name[strspn(name, OPTION_LETTERS)] != '\0')
-            return; /* The user pastes the command into a shell. */
-        arguments =
-            answer_format(arena, "%s%s%s", arguments, *arguments == '\0' ? "enforce=" : ",", name);
-    }
-    if (answer_has(finding, "options.retryDelay"))
-        arguments =
-            answer_format(arena, "%s%sretryDelay=%lld", arguments, *arguments == '\0' ? "" : " ",
-                          answer_int(finding, "options.retryDelay"));
-    const char *command =
-        answer_is_true(finding, "override") ? "configure --override" : "configure";
-    suggest(options,
-            "  To add a pause:", (struct suggestion){.command = command, .argument = arguments});
-}
-
 static void why_print_finding(struct arena *arena, const struct options *options,
                               struct json_value finding)
 {
@@ -124,8 +99,6 @@ static void why_print_finding(struct arena *arena, const struct options *options
                                     .key = answer_text(arena, schedule, "")});
     if (strcmp(state, "no_consumer") == 0)
         suggest(options, "  To see its messages:", (struct suggestion){.command = "tail"});
-    if (strcmp(state, "no_retry_pause") == 0)
-        why_suggest_pause(arena, options, finding);
     if (strcmp(state, "flow_held") == 0)
         suggest(options,
                 "  To see them:", (struct suggestion){.command = "jobs list --state held"});

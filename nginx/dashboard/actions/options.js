@@ -11,7 +11,7 @@ import { field, notice } from '../ui/parts.js';
 import { loadQueue } from './queue.js';
 
 /** @returns {Promise<Api.Option[]>} */
-export const describeOptions = async () => (await get('resources/queue-options')).options;
+const describeOptions = async () => (await get('resources/queue-options')).options;
 
 /** Only an admin changes a protected queue. @param {Api.Queue['options']} options */
 export const mayConfigure = (options) => (options.protected ? isAdmin() : mayWrite());
@@ -29,7 +29,7 @@ function report(result, warning) {
  * @param {string} question.title
  * @param {import('../ui/dom.js').Content} question.body
  * @param {string} question.confirm
- * @param {(current: Api.Queue['options']) => Record<string, unknown>} question.changes
+ * @param {() => Record<string, unknown>} question.changes
  * @param {string} question.result */
 function askToConfigure(queue, stored, { title, body, confirm, changes, result }) {
     const override = stored.protected === true;
@@ -39,11 +39,11 @@ function askToConfigure(queue, stored, { title, body, confirm, changes, result }
         body: [override && notice('warn', 'This queue is protected. Confirming overrides the protection for this change.'), el('div', 'stack', body)],
         confirm: override ? `Override and ${confirm.toLowerCase()}` : confirm,
         async run() {
-            if (Object.keys(changes(stored)).length === 0) return 'Nothing was changed.';
+            if (Object.keys(changes()).length === 0) return 'Nothing was changed.';
             // configure would bring back a deleted queue, and answers 200 for a protected one that it left alone.
             const current = await loadQueue(queue);
             if (current.options.protected && !override) throw new Error('The queue was protected meanwhile, and nothing was saved.');
-            const { warning } = await postWithWarning('configure', { queue, options: changes(current.options), ...(override && { override }) });
+            const { warning } = await postWithWarning('configure', { queue, options: changes(), ...(override && { override }) });
             return () => {
                 report(result, warning);
                 refresh();
@@ -118,18 +118,6 @@ export const setMaxDeliveries = (queue) => editOptions(queue, {
     names: ['maxDeliveries'],
     proposed: { maxDeliveries: 2 },
 });
-
-/** @param {string} queue @param {Record<string, unknown>} changes the options of the finding no_retry_pause */
-export async function addRetryPause(queue, changes) {
-    const settings = Object.entries(changes).map(([name, value]) => `${name}=${value}`).join(' and ');
-    askToConfigure(queue, (await loadQueue(queue)).options, {
-        title: `Set ${settings} on ${queue}?`,
-        body: 'A failed message then waits before each retry. If the queue retries in order, the messages behind it in its partition wait too.',
-        confirm: 'Save',
-        changes: () => changes,
-        result: 'Saved the options.',
-    });
-}
 
 /** Whether a job queue still has the spread that 0.4.0 gave it. @param {Api.Queue['options']} options */
 export const spreadsJobs = ({ profile, spread, leaseScope }) => profile === 'jobs' && spread === 1024 && !leaseScope;

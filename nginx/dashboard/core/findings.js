@@ -82,8 +82,6 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the queue'],
         group_paused: ['warn', `Nothing is delivered, with ${messages} pending.`, 'Resume the group'],
         retries_waiting: ['warn', `${messages} will be retried after a pause.`, 'See the retries', 'queue', { tab: null, state: 'retrying' }],
-        no_retry_pause: ['warn', 'Messages have become dead letters, and the queue does not pause between retries. '
-            + 'Set retryDelay above 0, and list it in enforce or in QUEEN_DEFAULT_ENFORCE.', 'Add a pause'],
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
     const [tone, text, remedy, page = 'queue', more] = advice[state];

@@ -1,10 +1,9 @@
 // One queue, with a tab for each of its aspects.
 import { endLease } from '../actions/head.js';
-import { describeOptions, editLimits, editOptions, mayConfigure, setQueuePaused } from '../actions/options.js';
+import { editLimits, editOptions, mayConfigure, setQueuePaused } from '../actions/options.js';
 import { clearQueue, deleteQueue, loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { get, path } from '../core/api.js';
-import { dormantOptions } from '../core/enforce.js';
 import { duration, number } from '../core/format.js';
 import { isJobQueue } from '../core/jobs.js';
 import { isAdmin } from '../core/session.js';
@@ -12,7 +11,7 @@ import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
+import { buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { diagnosis } from './diagnosis.js';
 import { groupListing } from './groups.js';
@@ -67,10 +66,9 @@ function leaseListing({ queue }) {
 
 /** @param {Record<string, string>} query */
 function optionList({ queue }) {
-    return el('div', 'card options', panel(() => Promise.all([loadQueue(queue), describeOptions()]), ([{ options }, described]) => [
+    return el('div', 'card options', panel(() => loadQueue(queue), ({ options }) => [
         mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
-        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, [
-            dormantOptions(described, options).includes(name) && [badge('not_enforced'), ' '], el('code', '', JSON.stringify(value, null, 1))]]))),
+        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value, null, 1))]))),
     ]));
 }
 

@@ -1,6 +1,6 @@
 // The top of a queue's diagnosis: what affects the whole queue or a whole group.
 import { removeGroup, setGroupPaused } from '../actions/group.js';
-import { addRetryPause, editMaxSize } from '../actions/options.js';
+import { editMaxSize } from '../actions/options.js';
 import { get, path } from '../core/api.js';
 import { FLOW_REMEDY, isAlarm, stopsJobs, withoutRepeats } from '../core/findings.js';
 import { brokerText, capitalized, count, groupPhrase, localTime } from '../core/format.js';
@@ -37,11 +37,10 @@ function scheduleNotice(queue, { count: amount, capped, paused, nextAt }) {
 }
 
 /** @param {string} queue @param {Api.Why['findings'][number]} finding @param {boolean} configurable */
-function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, schedules, options, queue: other }, configurable, tab = '') {
+function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowKey, schedules, queue: other }, configurable, tab = '') {
     if (state === 'paused') return false; // the page says so above its tabs
     return notice(isAlarm({ state }) || ['expired_unread', 'no_key'].includes(state) ? 'bad' : state === 'flow_held' ? 'info' : 'warn', [badge(state), ` ${brokerText(explanation)} ${state === 'flow_blocked' ? FLOW_REMEDY : remedy}`], [
         state === 'full' && configurable && action('Change maxSize', () => editMaxSize(queue)),
-        state === 'no_retry_pause' && options && configurable && action('Add a pause', () => addRetryPause(queue, options)),
         consumerGroup && isAdmin() && action('Remove group', () => removeGroup(queue, consumerGroup)),
         state === 'no_consumer' && link('Compare the queues', 'queues', { sort: 'name' }),
         state === 'no_worker' && (tab === 'workers' ? link('See the ready jobs', 'queue', { queue, state: 'ready' }) : link('See its job workers', 'queue', { queue, tab: 'workers' })),
@@ -55,7 +54,7 @@ function findingNotice(queue, { state, explanation, remedy, consumerGroup, flowK
 }
 
 /** @param {{state: string}} finding */
-const isUrgent = (finding) => stopsJobs(finding) || ['expired_unread', 'no_key', 'no_retry_pause'].includes(finding.state);
+const isUrgent = (finding) => stopsJobs(finding) || ['expired_unread', 'no_key'].includes(finding.state);
 
 /** The findings that stop or lose its jobs, for a job queue's other tabs. The tab itself reports a broker that does not answer. @param {string} queue @param {string} tab */
 export function queueAlarms(queue, tab) {

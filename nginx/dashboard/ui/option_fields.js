@@ -1,5 +1,4 @@
 // The fields of a queue's options, made from the broker's description of each.
-import { dormantOptions, withEnforce } from '../core/enforce.js';
 import { number } from '../core/format.js';
 import { el } from './dom.js';
 import { button } from './parts.js';
@@ -74,21 +73,6 @@ function choiceControl({ name, choices, default: usual }, value) {
     return { element: el('div', 'control', select), read: () => select.value || null };
 }
 
-/** Ticking the same words differs from the default, which follows the host's settings.
- * @param {Api.Option} option @param {unknown} value @returns {Control} */
-function choicesControl({ name, choices, default: usual }, value) {
-    const unset = el('input', { type: 'checkbox', value: 'Default', checked: value == null });
-    const boxes = (choices ?? []).map((word) => el('input', { type: 'checkbox', value: word, onchange: () => (unset.checked = false) }));
-    const tick = (/** @type {unknown} */ words) => boxes.forEach((box) => (box.checked = Array.isArray(words) && words.includes(box.value)));
-    tick(value ?? usual);
-    unset.onchange = () => tick(usual);
-    return {
-        element: el('div', { className: 'control', role: 'group', ariaLabel: name },
-            [unset, ...boxes].map((box) => el('label', 'tick', box, box.value))),
-        read: () => (unset.checked ? null : boxes.filter((box) => box.checked).map((box) => box.value)),
-    };
-}
-
 /** Half a rate is sent too, so that the broker names the missing part.
  * @param {Api.Option} option @param {unknown} value @returns {Control} */
 function rateControl({ name }, value) {
@@ -102,7 +86,7 @@ function rateControl({ name }, value) {
 
 const CONTROLS = {
     integer: integerControl, boolean: booleanControl, string: stringControl,
-    choice: choiceControl, choices: choicesControl, rate: rateControl, sources: sourcesControl,
+    choice: choiceControl, rate: rateControl, sources: sourcesControl,
 };
 
 /** The limits of 32 bits are not worth a mention, nor is a minimum of 0 alone. @param {Api.Option} option */
@@ -112,43 +96,35 @@ function range({ type, min = 0, max = 0 }) {
     return min > 0 ? `At least ${number(min)}.` : '';
 }
 
-/** @param {Api.Option} option @param {unknown} stored */
-function dormantNote({ default: usual, needsEnforce }, stored) {
-    const kept = typeof stored === 'number' && stored !== usual;
-    return `${kept ? `The stored value, ${number(stored)}, has no effect. ` : ''}Saving a value adds ${needsEnforce} to enforce.`;
-}
-
-/** @param {Api.Option} option @param {string | false} note */
-function explanation(option, note) {
+/** @param {Api.Option} option */
+function explanation(option) {
     const { description, needsOption } = option;
-    return [description, range(option), note, needsOption && `Needs ${needsOption}.`].filter(Boolean).join(' ');
+    return [description, range(option), needsOption && `Needs ${needsOption}.`].filter(Boolean).join(' ');
 }
 
 /** The broker checks the values. changes() gives only those that differ from `stored`, so that someone
- * else's change to another option survives. It takes the queue's newest options, whose enforce it extends.
- * The field of an option without effect is empty, so that any value in it is a change.
+ * else's change to another option survives.
  * @param {Api.Option[]} described
  * @param {Record<string, unknown>} stored
  * @param {object} [part]
  * @param {string[]} [part.names] the options to show
  * @param {Record<string, unknown>} [part.proposed] values that are filled in, and count as changes */
 export function optionFields(described, stored, { names, proposed = {} } = {}) {
-    const options = described.filter(({ name }) => names?.includes(name) ?? true), dormant = dormantOptions(described, stored);
+    const options = described.filter(({ name }) => names?.includes(name) ?? true);
     const fields = options.map((option) => {
-        const { name } = option, type = option.format ?? option.type, off = dormant.includes(name);
-        const unchanged = off ? CONTROLS[type]({ ...option, default: 'Off' }, null) : CONTROLS[type](option, stored[name]);
+        const { name } = option, type = option.format ?? option.type;
+        const unchanged = CONTROLS[type](option, stored[name]);
         const control = name in proposed ? CONTROLS[type](option, proposed[name]) : unchanged;
-        return { option, ...control, note: off && dormantNote(option, stored[name]), before: JSON.stringify(unchanged.read()) };
+        return { option, ...control, before: JSON.stringify(unchanged.read()) };
     });
-    const edits = () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before).map(({ option, read }) => [option.name, read()]));
+    const changes = () => Object.fromEntries(fields.filter(({ read, before }) => JSON.stringify(read()) !== before).map(({ option, read }) => [option.name, read()]));
     const sections = [...new Set(options.map(({ section }) => section))];
     return {
         element: el('div', 'stack', sections.map((section) => el('fieldset', '',
             sections.length > 1 && el('legend', '', section),
-            fields.filter(({ option }) => option.section === section).map(({ option, element, note }) => el('div', 'option',
-                el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option, note))), element))))),
-        edits,
-        changes: (current = stored) => withEnforce(described, current, edits()),
+            fields.filter(({ option }) => option.section === section).map(({ option, element }) => el('div', 'option',
+                el('div', '', el('code', '', option.name), el('p', 'muted', explanation(option))), element))))),
+        changes,
     };
 }
 
@@ -164,7 +140,7 @@ export function newQueueFields(described) {
     const profileSelect = () => /** @type {HTMLElement} */ (element.querySelector('[aria-label=profile]'));
     element.onchange = ({ target }) => {
         if (target !== profileSelect()) return;
-        form = build(form.edits());
+        form = build(form.changes());
         element.replaceChildren(form.element);
         profileSelect().focus();
     };

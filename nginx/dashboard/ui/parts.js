@@ -68,7 +68,7 @@ const TONES = {
     no_consumer: 'bad', no_worker: 'bad', flow_blocked: 'bad', flow_held: 'info', flow_paused: 'warn', starved: 'warn', working: 'good', stopping: 'warn', lost: 'bad',
     reader_behind: 'warn', reader_no_match: 'warn', reader_empty: 'info', awaiting_copy: 'info',
     no_key: 'bad', unreadable: 'bad', write_failed: 'bad', not_copying: 'bad', source_paused: 'warn', push_maintenance: 'warn',
-    duplicate_step: 'bad', expired_unread: 'bad', worker_stuck: 'bad', stuck: 'bad', dead: 'bad', failing: 'warn', no_retry_pause: 'warn',
+    duplicate_step: 'bad', expired_unread: 'bad', worker_stuck: 'bad', stuck: 'bad', dead: 'bad', failing: 'warn',
     delivered_singly: 'warn',
 };
 

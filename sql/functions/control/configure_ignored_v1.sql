@@ -4,8 +4,7 @@
 --             p_stored  the queue's options after the request
 -- Returns:    a JSON array of texts about options that are unknown, out of range or without effect
 -- Algorithm:  an option at its default, or at 0, never counts as without effect: clients send those
---             unasked. The exception is retryDelay, whose default promises a pause, and which
---             clients send only when it is set.
+--             unasked.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.configure_ignored_v1(p_body jsonb, p_stored jsonb)
@@ -39,10 +38,6 @@ as $$
             when p_stored -> sent.key in (spec.unset_value, '0') then null
             when sent.key = 'dedupBy' and not p_stored ? 'from'
                 then 'option dedupBy has no effect until from names a source'
-            when spec.needs_enforce is not null
-                and not queen.options_enforce_v1(p_stored, spec.needs_enforce)
-                then format(
-                    'option %s has no effect until enforce lists %s', sent.key, spec.needs_enforce)
             when p_stored -> sent.key = spec.default_value then null
             when sent.key = 'leaseScope' and (p_stored ->> 'spread')::int > 0
                 then 'option leaseScope has no effect until spread is 0'

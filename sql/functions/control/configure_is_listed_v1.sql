@@ -17,9 +17,7 @@ as $$
             when p_is_new then queen.spread_default_v1()
             else queen.spread_in_effect_v1(p_old.spread, p_old.lease_scope)
         end
-    or (queen.queue_is_limited_v1(p_new.max_size, p_new.enforce)
-        and not (p_new.max_size = p_old.max_size
-                 and queen.queue_is_limited_v1(p_old.max_size, p_old.enforce)))
+    or (p_new.max_size > 0 and p_new.max_size <> p_old.max_size)
     or queen.queue_byte_limit_v1(p_new) <> queen.queue_byte_limit_v1(p_old)
     or p_new.encryption_enabled <> p_old.encryption_enabled;
 $$;

@@ -21,8 +21,7 @@
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
 --             A profile supplies other defaults. When it changes, options at their old default take
 --             the new one.
---             A job queue of 0.4.0 keeps that release's profile until a call sends spread: null.
---             spread: 0 asks for order.
+--             A job queue of 0.4.0 keeps that release's profile until a call turns spread off.
 --             A protected queue keeps its options, unless an admin sends override. That may stand
 --             among the options too, because the client libraries can send nothing beside them.
 -- Tables:     queues (insert, update), queue_changes (insert), group_usage (read), those of
@@ -107,7 +106,9 @@ begin
         end || jsonb_build_object('profile', v_profile);
     v_spreads := (v_old ->> 'profile' = 'jobs' and v_old -> 'lease_scope' = 'null') is true;
     v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
-    if v_options -> 'spread' = 'null' and v_profile #>> '{}' = 'jobs' then
+    if v_profile #>> '{}' = 'jobs'
+        and (v_options -> 'spread' = 'null' or v_spreads and v_options -> 'spread' in ('0', '"0"'))
+    then
         v_spreads := false;
         v_options := '{"leaseScope": null}' || v_options;
     end if;
@@ -151,16 +152,8 @@ begin
         end;
         v_new := v_new || jsonb_build_object(v_spec.col, v_value);
     end loop;
-    if v_options -> 'spread' <> 'null'
-        and v_new -> 'spread' = '0'
-        and not v_options ? 'leaseScope'
-        and v_new ->> 'lease_scope' = 'message'
-    then
-        v_new := v_new || '{"lease_scope": "partition"}';
-    end if;
 
     -- 5. List the changed options, and store the new values unless the queue is protected.
-    -- Containment both ways is equality, but for the order within enforce.
     changed := array(
         select spec.option
         from queen.queue_options_v1() as spec
@@ -240,18 +233,6 @@ begin
                 from jsonb_each(v_sent) as sent
                 where not v_options ? sent.key and sent.value <> answer -> 'options' -> sent.key
             ));
-    if v_options -> 'spread' <> 'null'
-        and v_new -> 'spread' = '0'
-        and not v_options ? 'leaseScope'
-        and changed <> '{}'
-        and v_new ->> 'lease_scope' is distinct from 'message'
-        and (v_new ->> 'profile' = 'jobs' or v_old ->> 'lease_scope' = 'message')
-    then
-        warnings := warnings
-            || to_jsonb(
-                text 'spread 0 makes Default one ordered partition, so its jobs run one at a time; '
-                'to run them in parallel, set leaseScope to message');
-    end if;
     warnings := warnings
         || queen.reader_warnings_v1(
             v_old_row, v_new_row,

@@ -26,8 +26,9 @@ begin
     when 'string' then
         if jsonb_typeof(p_value) <> 'string' then
             v_expected := 'a string';
-        elsif c_text !~ ('^' || p_spec.pattern || '$') then
-            raise exception '% must match %, as "billing" does', p_spec.option, p_spec.pattern
+        elsif p_spec.is_unused and c_text <> '' then
+            raise exception '% must be empty, because it would have no effect; %',
+                p_spec.option, p_spec.instead
                 using errcode = '22023';
         elsif octet_length(c_text) > p_spec.high then
             raise exception '% has % bytes, the limit is %',
@@ -45,16 +46,6 @@ begin
         if p_value::text <> all (v_choices) then
             v_expected := array_to_string(v_choices, ' or ');
         end if;
-    when 'choices' then
-        v_choices := array(select c::text from jsonb_array_elements(p_spec.choices) as c);
-        if jsonb_typeof(p_value) <> 'array'
-            or not p_value <@ p_spec.choices
-            or p_value -> cardinality(v_choices) is not null
-        then
-            v_expected := format(
-                'an array with up to %s of %s', cardinality(v_choices),
-                array_to_string(v_choices, ', '));
-        end if;
     end case;
     if v_expected is not null then
         raise exception '% must be %, found %', p_spec.option, v_expected,
@@ -62,7 +53,6 @@ begin
                 || case p_spec.type
                     when 'boolean' then '; write true or false'
                     when 'string' then '; write it in double quotes, such as "billing"'
-                    when 'choices' then format('; in JSON, write a list such as [%s]', v_choices[1])
                     else ''
                 end
             using errcode = '22023';

@@ -1,8 +1,7 @@
 -- configure_weakened_v1: the safeguards of a queue that a change of its options weakens.
 --
 -- Returns:    a text for each
--- Algorithm:  compares what is in effect, so retentionEnabled, enforce and the host's default for
---             it count.
+-- Algorithm:  compares what is in effect, so retentionEnabled counts.
 --             A period is weakened either way: a longer one keeps what should go, a shorter one
 --             deletes sooner. The same holds for retentionBytes.
 -- Tables:     none
@@ -20,8 +19,7 @@ as $$
                    (3, 'completedRetentionSeconds',
                     (s.q).completed_retention_seconds * (s.q).retention_enabled::int),
                    (4, 'maxWaitTimeSeconds', (s.q).max_wait_time_seconds),
-                   (5, 'maxSize',
-                    (s.q).max_size * queen.queue_enforces_v1((s.q).enforce, 'maxSize')::int),
+                   (5, 'maxSize', (s.q).max_size),
                    (6, 'protected', ((s.q).protected is true)::int),
                    (7, 'retentionKeepLast', coalesce((s.q).retention_keep_last, 0)),
                    (8, 'retentionBytes', queen.queue_byte_limit_v1(s.q))

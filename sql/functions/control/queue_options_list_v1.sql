@@ -20,9 +20,6 @@ as $$
                     'default', coalesce(
                         case o.type
                             when 'integer' then to_jsonb(setting::int)
-                            when 'choices'
-                                then to_jsonb(
-                                    array_remove(regexp_split_to_array(setting, e'[,\\s]+'), ''))
                             else to_jsonb(setting)
                         end,
                         o.unset_value, o.default_value)),
@@ -32,14 +29,12 @@ as $$
                         'min', o.low,
                         'max', o.high,
                         'unit', o.unit,
-                        'pattern', o.pattern,
                         'choices', o.choices,
                         'fields', o.fields,
                         'optional', o.default_value = 'null',
                         'keptByReplace', o.is_kept,
                         'hasEffect', not o.is_unused,
                         'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
-                        'needsEnforce', o.needs_enforce,
                         'needsOption', o.needs_option,
                         'section', o.section,
                         'description', o.description)))

@@ -10,7 +10,7 @@ as $$
     with limited as (
         select q.id, q.name, q.max_size
         from queen.queues q
-        where queen.queue_is_limited_v1(q.max_size, q.enforce)
+        where q.max_size > 0
     )
     select d.digest, l.name, l.max_size::bigint
     from (select coalesce(bit_xor(uuid_hash_extended(id, max_size)), 0) as digest from limited) as d

@@ -65,7 +65,13 @@ begin
             select * into v_created
             from queen.job_queue_create_v1(queue_name, v_options - v_withheld);
         end if;
-        continue when v_created.changed is null;
+        if v_created.changed is null then
+            return query
+            select queue_name, 'warning', 'option "enforce" is unknown and was ignored', '',
+                   null::text, null::queen.schedules
+            where v_options ? 'enforce';
+            continue;
+        end if;
         return query
         select queue_name, r.*, '', null::text, null::queen.schedules
         from (

@@ -22,7 +22,7 @@ declare
 begin
     select k.id,
            q.id as queue_id,
-           queen.queue_rank_v1(row(q.*)) as rank,
+           q.priority as rank,
            s.claimable_at,
            (
                select c.yielded_at > coalesce(c.released_at, '-infinity')
@@ -48,7 +48,6 @@ begin
     select q.id
     into v_first
     from queen.queues q
-    cross join lateral (select queen.queue_rank_v1(row(q.*)) as rank) as r
     cross join lateral queen.log_pop_pending_v2(
         array[q.id], p_partition, p_group, c_now, p_want => 1) as k
     cross join lateral (
@@ -56,14 +55,14 @@ begin
         from queen.log_consumers x
         where k.sure > 0
           and k.claimable_at < case
-              when r.rank > v_best.rank then c_now
+              when q.priority > v_best.rank then c_now
               else v_best.claimable_at
           end
           and x.ctid = (select c.place from queen.log_cursor_row_v1(k.partition_id, p_group) as c)
         for update skip locked
     ) as locked
     where q.id = any (p_queue_ids)
-      and r.rank >= v_best.rank
+      and q.priority >= v_best.rank
       and not (q.id = v_best.queue_id and v_best.has_yielded)
     limit 1;
     if v_first = v_best.queue_id then

@@ -12,7 +12,7 @@ as $$
         when p_profile = 'jobs'
             then '{
         "profile": "jobs", "retry_mode": "later", "retry_backoff": 10, "retry_delay_max": 3600000,
-        "enforce": ["retryDelay", "maxSize", "priority"], "max_deliveries": 3,
+        "max_deliveries": 3,
         "retention_enabled": true, "completed_retention_seconds": 604800}'::jsonb
                 || case
                     when p_spreads then '{"spread": 1024}'

@@ -2,32 +2,30 @@
 --
 -- Returns:    a row for each option, in the order of the form. A row leaves out what does not apply.
 --             option, col    its name on the wire, and its column of queues
---             type           integer, boolean, string, choice (one of choices), choices (a list of them), rate, object or
+--             type           integer, boolean, string, choice (one of choices), rate, object or
 --                            sources. A trigger checks the members of an object, and the form has no field for it.
 --             default_value  what is stored when nobody sets it. An option with null is reported only when set.
 --             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
 --             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
 --             refuse         an integer outside its range is an error; otherwise it is moved into the range
---             pattern        a regular expression for the whole string
 --             fields         the integers that a rate consists of
 --             is_label       it may stand beside the options object, and a dotted queue name supplies its default
 --             is_kept        mode "replace" leaves it as it is
---             needs_enforce  it has no effect until enforce lists this word
 --             needs_option   it has no effect until this other option is true
 --             is_unused      it is stored for the sake of existing clients and has no effect; instead says what does
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_options_v1()
 returns table (option text, col text, type text, default_value jsonb, unset_value jsonb, low bigint, high bigint,
-               unit text, refuse boolean, pattern text, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
-               needs_enforce text, needs_option text, is_unused boolean, instead text, section text, description text,
+               unit text, refuse boolean, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
+               needs_option text, is_unused boolean, instead text, section text, description text,
                place bigint)
 language sql immutable
 as $$
     select o ->> 'option', o ->> 'col', o ->> 'type', coalesce(o -> 'default', 'null'), o -> 'unset',
            (o ->> 'low')::bigint, coalesce((o ->> 'high')::bigint, case when o ? 'low' then 2147483647 end),
-           o ->> 'unit', o ? 'refuse', o ->> 'pattern', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
-           o ->> 'needs_enforce', o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
+           o ->> 'unit', o ? 'refuse', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
+           o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
            o ->> 'description', place
     from jsonb_array_elements('[
         {"option": "profile", "col": "profile", "section": "Delivery",
@@ -38,7 +36,7 @@ as $$
          "description": "With message, each message for the partition Default is a job that is leased, acked and retried by itself."},
         {"option": "spread", "col": "spread", "section": "Delivery",
          "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions", "refuse": true,
-         "description": "Messages for the partition Default are spread over this many partitions; 0 without leaseScope makes jobs run one at a time."},
+         "description": "Messages for the partition Default are spread over this many partitions; 0 turns that off."},
         {"option": "leaseTime", "col": "lease_time", "section": "Delivery",
          "type": "integer", "default": 300, "low": 1, "unit": "seconds",
          "description": "An unacknowledged batch is delivered again after this time."},
@@ -74,13 +72,13 @@ as $$
          "type": "choice", "unset": "batch", "choices": ["batch", "message"],
          "description": "retryLimit counts the failures of a whole batch, or those of each message."},
         {"option": "retryDelay", "col": "retry_delay", "section": "Failures",
-         "type": "integer", "default": 1000, "low": 0, "unit": "milliseconds", "needs_enforce": "retryDelay",
+         "type": "integer", "default": 1000, "low": 0, "unit": "milliseconds",
          "description": "A partition waits this long after a failure."},
         {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures",
-         "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true, "needs_enforce": "retryDelay",
+         "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true,
          "description": "Each further wait grows by this factor."},
         {"option": "retryDelayMax", "col": "retry_delay_max", "section": "Failures",
-         "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds", "refuse": true, "needs_enforce": "retryDelay",
+         "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds", "refuse": true,
          "description": "The wait after a failure stops growing at this length."},
         {"option": "maxDeliveries", "col": "max_deliveries", "section": "Failures",
          "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "deliveries", "refuse": true,
@@ -152,14 +150,11 @@ as $$
          "description": "Only an admin who sends override can change the options."},
 
         {"option": "maxSize", "col": "max_size", "section": "Size and priority",
-         "type": "integer", "default": 0, "low": 0, "unit": "messages", "needs_enforce": "maxSize",
+         "type": "integer", "default": 0, "low": 0, "unit": "messages",
          "description": "A push is refused if more messages than this would be pending; 0 means no limit."},
         {"option": "priority", "col": "priority", "section": "Size and priority",
-         "type": "integer", "default": 0, "low": -2147483648, "needs_enforce": "priority",
+         "type": "integer", "default": 0, "low": -2147483648,
          "description": "A pop by namespace or task serves queues of higher priority first."},
-        {"option": "enforce", "col": "enforce", "section": "Size and priority",
-         "type": "choices", "unset": [], "choices": ["retryDelay", "maxSize", "priority"],
-         "description": "These options take effect only when they are listed here."},
 
         {"option": "sqs", "col": "sqs", "section": "SQS",
          "type": "object", "is_kept": true,
@@ -170,8 +165,9 @@ as $$
          "is_unused": true, "instead": "maxWaitTimeSeconds deletes old messages",
          "description": "This is stored but has no effect; use maxWaitTimeSeconds."},
         {"option": "retentionSinkHold", "col": "retention_sink_hold", "section": "Without effect",
-         "type": "string", "default": "", "low": 0, "high": 64, "pattern": "[A-Za-z0-9._-]{0,64}", "is_unused": true,
-         "description": "This is stored but has no effect."},
+         "type": "string", "default": "", "low": 0, "high": 0,
+         "is_unused": true, "instead": "completedRetentionSeconds waits for every consumer group",
+         "description": "This must be empty; use completedRetentionSeconds."},
         {"option": "retentionSinkHoldMaxSeconds", "col": "retention_sink_hold_max_seconds", "section": "Without effect",
          "type": "integer", "default": 604800, "low": 60, "high": 31536000, "unit": "seconds", "refuse": true, "is_unused": true,
          "description": "This is stored but has no effect."}

@@ -56,7 +56,7 @@ begin
             v_names := array(select u.name from unnest(v_names) as u (name) where u.name <> all (p_skipped));
         end if;
     end if;
-    select array_agg(q.id), bool_or(q.priority <> 0 and queen.queue_enforces_v1(q.enforce, 'priority')),
+    select array_agg(q.id), bool_or(q.priority <> 0),
            bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null)
     into v_ids, v_ranked, v_restricted, v_has_jobs
     from unnest(v_names) as u (name)

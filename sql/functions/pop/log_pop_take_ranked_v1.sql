@@ -1,7 +1,6 @@
 -- log_pop_take_ranked_v1: log_pop_take_v1 for a discovery pop whose queues have priorities.
 --
--- Returns:    the locked partitions, highest priority first. A queue that does not enforce its
---             priority has 0.
+-- Returns:    the locked partitions, highest priority first.
 -- Tables:     queues (read), those of log_pop_take_v1
 -- Locks:      log_consumers FOR UPDATE SKIP LOCKED: never waits
 create or replace function queen.log_pop_take_ranked_v1(
@@ -18,7 +17,7 @@ begin
     for v_tier in
         select array_agg(r.id)
         from (
-            select q.id, queen.queue_rank_v1(row(q.*)) as priority
+            select q.id, q.priority
             from queen.queues q
             where q.id = any (p_queue_ids)
         ) as r

@@ -1,7 +1,7 @@
 -- pop_labelled_queues_v1: the caller's queues in a namespace or task, in no order.
 --
 -- Parameters: p_namespace, p_task  '' = any, but not both
--- Returns:    the stored name, and queue_rank_v1
+-- Returns:    the stored name, and the priority
 -- Tables:     queues (read)
 -- Locks:      none
 create or replace function queen.pop_labelled_queues_v1(p_namespace text, p_task text, p_limit int)
@@ -12,13 +12,13 @@ as $$
 begin
     if p_namespace <> '' then
         return query
-        select q.name, queen.queue_rank_v1(q)
+        select q.name, q.priority
         from queen.queues q
         where q.namespace = p_namespace and p_task in ('', q.task) and queen.scope_has_v1(q.name)
         limit p_limit;
     else
         return query
-        select q.name, queen.queue_rank_v1(q)
+        select q.name, q.priority
         from queen.queues q
         where q.task = p_task and queen.scope_has_v1(q.name)
         limit p_limit;

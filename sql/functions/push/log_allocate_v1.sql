@@ -98,7 +98,7 @@ begin
                                          or p_unknown_at[u.ord] < clock_timestamp() - make_interval(secs => q.dedup_window_seconds))
                                     and (q.delays_since is null or not queen.log_repeats_timer_v1(p.id, q.name, p.name, p_hashes[u.ord])) end
                    from queen.queues q
-                   where q.id = p.queue_id and (p_limited or not queen.queue_is_limited_v1(q.max_size, q.enforce))))
+                   where q.id = p.queue_id and (p_limited or q.max_size <= 0)))
         returning u.ord, p.id, p.last_offset - u.count + 1 as base, p.last_offset as last,
                   p.last_created_at as created, p.epoch, queen.log_is_split_v1(p_blobs[u.ord]) as split
     ), segments as (

@@ -16,7 +16,7 @@ begin
         group by catalog.queue_id
     ) as pushed
     where (
-        select queen.queue_is_limited_v1(queues.max_size, queues.enforce)
+        select queues.max_size > 0
         from queen.queues
         where queues.id = pushed.queue_id
     );

@@ -24,7 +24,7 @@ begin
                    filter (
                        where p_unlimited
                          and p_counts[u.ord] > 0
-                         and queen.queue_is_limited_v1(q.max_size, q.enforce))
+                         and q.max_size > 0)
         into p_ids, p_windows, p_limited
         from unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
         join queen.queues q on q.name = u.queue

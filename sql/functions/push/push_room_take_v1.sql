@@ -34,7 +34,7 @@ begin
     );
     v_locked := queen.queue_limits_lock_v1(v_queue_ids, c_wait);
     for v_queue in
-        select q.id, q.max_size, q.enforce,
+        select q.id, q.max_size,
                exists (
                    select from queen.request_outcomes o where o.request_id = p_request_id
                ) as reported
@@ -47,7 +47,7 @@ begin
             v_enough := v_enough - p_counts[i];
         end loop;
         if not v_queue.reported then
-            continue when not queen.queue_is_limited_v1(v_queue.max_size, v_queue.enforce);
+            continue when v_queue.max_size <= 0;
             if queen.queue_size_v1(v_queue.id, v_enough, v_locked) <= v_enough then
                 v_void := queen.queue_size_add_v1(v_queue.id, v_queue.max_size - v_enough);
                 continue;

@@ -24,12 +24,12 @@ begin
         group by u.request, u.name
     ) as d
     cross join lateral (
-        select x.id, x.name, x.max_size, x.enforce
+        select x.id, x.name, x.max_size
         from queen.queues x
         where x.name = d.name
         limit 1
     ) as q
-    where queen.queue_is_limited_v1(q.max_size, q.enforce)
+    where q.max_size > 0
       and (d.request, q.id) not in (
           select a.request, k.queue_id
           from unnest(p_acked, p_acked_by) as a (id, request),

@@ -13,9 +13,6 @@ as $$
 declare
     c_now constant timestamptz := clock_timestamp();
 begin
-    if queen.queue_is_limited_v1(old.max_size, old.enforce) then
-        return null;
-    end if;
     delete from queen.queue_sizes where queue_sizes.queue_id = new.id;
     insert into queen.queue_sizes (
         queue_id, pending, pushed, counted_at, shared_until, expires_at, limited_at)
@@ -26,5 +23,5 @@ end
 $$;
 
 create or replace trigger queue_size_limited after update on queen.queues for each row
-when (new.max_size > 0 and (old.max_size <= 0 or old.enforce is distinct from new.enforce))
+when (new.max_size > 0 and old.max_size <= 0)
 execute function queen.queue_size_limited_v1();

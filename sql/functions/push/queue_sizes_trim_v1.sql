@@ -20,7 +20,7 @@ begin
                       union
                       select queue_additions.queue_id from queen.queue_additions
                   ))
-          and queen.queue_is_limited_v1(queues.max_size, queues.enforce)
+          and queues.max_size > 0
     ), counts as (
         delete from queen.queue_sizes stored where stored.queue_id not in (select id from limited)
     )

@@ -25,7 +25,7 @@ as $$
       and p_new.lease_scope is distinct from 'message'
       and not p_options ? 'leaseScope'
       and (p_old.profile = 'jobs') is not true
-      and not p_options ? 'spread'
+      and coalesce(p_new.spread, 0) = 0
     union all
     select format(
         'the file omits %s, which removes all that this option holds; to keep it, '

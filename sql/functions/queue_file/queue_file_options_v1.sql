@@ -4,7 +4,8 @@
 -- Returns:    those that are not null, as they would be stored
 -- Raises:     SQLSTATE 22023, or 22R05 for a condition without a source, with a text that starts
 --             with the place in the file. What configure would ignore or adjust is a fault here,
---             because a misspelled option would reset the one that was meant.
+--             because a misspelled option would reset the one that was meant. Only enforce
+--             passes, for configure to warn about, because the exports of 1.x have it.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_file_options_v1(p_queue text, p_options text)
@@ -22,7 +23,10 @@ begin
         into v_spec
         from queen.queue_options_v1() as o
         where o.option = v_sent.key;
-        if not found then
+        if v_sent.key = 'enforce' then
+            v_checked := v_checked || '{"enforce": true}';
+            continue;
+        elsif not found then
             raise data_exception
                 using message = format('"%s" is unknown', left(v_sent.key, 64))
                     || coalesce(

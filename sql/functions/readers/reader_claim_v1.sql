@@ -74,8 +74,7 @@ declare
 begin
     -- 1. Settle earlier rules, and find how many messages the reader has room for.
     select link.reader_id, link.source_id, source.name as source, place.consumer_group,
-           reader.max_size,
-           queen.queue_is_limited_v1(reader.max_size, reader.enforce) as is_limited
+           reader.max_size, reader.max_size > 0 as is_limited
     into v_link
     from queen.queue_sources link
     join queen.queues reader on reader.id = link.reader_id

@@ -8,13 +8,7 @@ returns interval
 language sql stable
 as $$
     select interval '1 millisecond'
-        * case
-            when not queen.queue_enforces_v1(p_queue.enforce, 'retryDelay')
-                and p_queue.retry_mode is distinct from 'later'
-                then 0
-            else least(
-                    p_queue.retry_delay
-                        * power(coalesce(p_queue.retry_backoff, 1), least(p_retry - 1, 31)),
-                    greatest(p_queue.retry_delay, coalesce(p_queue.retry_delay_max, 300000)))
-        end;
+        * least(
+            p_queue.retry_delay * power(coalesce(p_queue.retry_backoff, 1), least(p_retry - 1, 31)),
+            greatest(p_queue.retry_delay, coalesce(p_queue.retry_delay_max, 300000)));
 $$;

@@ -55,7 +55,7 @@ begin
     into v_queue_ids, v_segments, v_steps, v_is_limited
     from unnest(p_queues, p_counts) with ordinality as segment (name, count, ord)
     left join lateral (
-        select queues.id, queen.queue_is_limited_v1(queues.max_size, queues.enforce) as is_limited
+        select queues.id, queues.max_size > 0 as is_limited
         from queen.queues
         where queues.name = segment.name
         limit 1

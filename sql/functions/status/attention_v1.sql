@@ -11,7 +11,7 @@
 -- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1,
 --             queue_load_v1, maintenance_get_v1, queue_unread_v1, group_losses_v1,
 --             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1,
---             why_no_retry_pause_v1, why_readers_stuck_v1 and schedules_blocked_v1 (read)
+--             why_readers_stuck_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.attention_v1(
     p_limit int, p_offset int, p_by_cause boolean
@@ -29,7 +29,7 @@ declare
         '{pop_maintenance, push_maintenance, no_worker, crash_loop, duplicate_step, jobs_failing, '
         'flow_blocked, reader_stuck, full, timers_overdue, schedules_overdue, no_consumer, '
         'expired_unread, schedules_blocked, defaults_differ, slow_consumer, lagging, paused, '
-        'group_paused, no_retry_pause, dead_letters, retries_waiting}';
+        'group_paused, dead_letters, retries_waiting}';
 begin
     return (
         -- 1. Take the queues that the caller may see.
@@ -169,14 +169,13 @@ begin
                 array(
                     select own_queues.id
                     from own_queues
-                    where own_queues.paused
-                       or queen.queue_is_limited_v1(own_queues.max_size, own_queues.enforce)
+                    where own_queues.paused or own_queues.max_size > 0
                 )) as load
             join own_queues as queue on queue.id = load.queue_id
             cross join lateral (
                 values ('paused', queue.paused and load.pending > 0),
                        ('full',
-                        queen.queue_is_limited_v1(queue.max_size, queue.enforce)
+                        queue.max_size > 0
                         and load.pending >= queue.max_size
                         and ((queen.queue_listed_size_v2(queue.id)).pending < queue.max_size)
                             is not true)
@@ -208,10 +207,6 @@ begin
                 limit 1
             ) as newest
             where newest.failed_at > c_now - interval '1 hour'
-            union all
-            select 'no_retry_pause', queue.name, null as consumer_group, null as count,
-                   null as since
-            from own_queues as queue, queen.why_no_retry_pause_v1(queue)
             union all
             -- 4f. Blocked flows and schedules.
             select 'flow_blocked', blocked.name, null as consumer_group, blocked.keys, blocked.since

@@ -18,7 +18,7 @@ begin
         join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
         where (q.namespace = nullif(p_queue.namespace, '') or q.task = nullif(p_queue.task, ''))
           and queen.scope_has_v1(q.name)
-          and queen.queue_rank_v1(q) > queen.queue_rank_v1(p_queue)
+          and q.priority > p_queue.priority
           and (exists (
                    select
                    from queen.log_totals_v1(q.id, g.id) as t

@@ -4,10 +4,10 @@
 --             p_has_key  as of why_queue_v1
 -- Returns:    one row. A limit that is off is NULL. is_full: a push of one message is refused.
 --             findings: a JSON array of states of why_advice_v1 and why_flows_v1, flow_paused,
---             starved, no_worker, worker_stuck, no_retry_pause, and expired_unread and
+--             starved, no_worker, worker_stuck, and expired_unread and
 --             schedules_blocked for each group
 -- Tables:     those of queue_room_look_v1, queue_unread_v1, why_no_worker_finding_v1,
---             why_worker_stuck_v1, why_expired_unread_v1, why_no_retry_pause_v1,
+--             why_worker_stuck_v1, why_expired_unread_v1,
 --             schedules_summary_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
 create or replace function queen.why_summary_v1(
@@ -18,10 +18,7 @@ language sql stable
 as $$
     select nullif(
                coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0),
-           case
-               when queen.queue_is_limited_v1(p_queue.max_size, p_queue.enforce)
-                   then p_queue.max_size
-           end,
+           nullif(p_queue.max_size, 0),
            s.is_full, s.schedules,
            (
                select coalesce(json_agg(f.finding order by f.state, f.since), '[]')
@@ -52,9 +49,6 @@ as $$
                    union all
                    select 'expired_unread', w.lost_at, w.finding
                    from queen.why_expired_unread_v1(p_queue.id) as w
-                   union all
-                   select 'no_retry_pause', null, unpaused.finding
-                   from queen.why_no_retry_pause_v1(p_queue) as unpaused
                    union all
                    select w.state, null, w.finding
                    from queen.why_readers_v1(p_queue) as w

@@ -9,6 +9,6 @@ as $$
 begin
     perform queen.queue_size_add_v1(queues.id, null)
     from queen.queues
-    where queues.id = p_queue_id and queen.queue_is_limited_v1(queues.max_size, queues.enforce);
+    where queues.id = p_queue_id and queues.max_size > 0;
 end
 $$;

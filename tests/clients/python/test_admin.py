@@ -36,12 +36,10 @@ class Administration(Scenario):
         options = {"priority": 2, "max_size": 1, "retention_seconds": 600, "completed_retention_seconds": 600}
         await self.queue().config(options).create()
         self.expected_warnings = {
-            "option priority has no effect until enforce lists priority",
-            "option maxSize has no effect until enforce lists maxSize",
             "option retentionSeconds has no effect until retentionEnabled is true",
             "option completedRetentionSeconds has no effect until retentionEnabled is true",
         }
-        await self.queue().config({**options, "enforce": ["priority", "maxSize"], "retention_enabled": True}).create()
+        await self.queue().config({**options, "retention_enabled": True}).create()
         self.assertNotIn("Queen-Warning", self.responses[-1].headers)
 
     async def test_listings_count_the_messages_of_a_queue(self):

@@ -7,7 +7,7 @@ import { assertError, ERROR_LEASE, unique, useQueen } from '../../lib/queen.mjs'
 import { queenctl } from '../../lib/queenctl.mjs';
 
 const HOUR = 3600000;
-const PAUSED = { enforce: ['retryDelay'], retryDelay: HOUR };
+const PAUSED = { retryDelay: HOUR };
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
 
 describe('failing work', { concurrency: 4 }, () => {
@@ -153,18 +153,17 @@ describe('failing work', { concurrency: 4 }, () => {
 
     it('priority orders the queues of a discovery pop', async () => {
         const namespace = unique();
-        const enforce = ['priority'];
-        await make(['low'], { namespace, enforce, priority: -1 });
-        await make(['plain'], { namespace, priority: 9 });
-        await make(['high'], { namespace, enforce, priority: 5 });
+        await make(['low'], { namespace, priority: -1 });
+        await make(['plain'], { namespace });
+        await make(['high'], { namespace, priority: 5 });
         for (const id of ['high', 'plain', 'low']) assert.deepEqual(ids(await c.queen.popDiscover({ namespace })), [id]);
         assert.equal((await c.queen.popDiscover({ namespace })).status, 204);
         assert.deepEqual(ids(await c.queen.popDiscover({ namespace, consumerGroup: 'g', partitions: 2 })), ['high', 'plain']);
     });
 
     it('maxSize refuses a whole request until consumers make room', async () => {
-        const queue = await make(['a', 'b'], { enforce: ['maxSize'], maxSize: 3 });
-        const free = await make(['a', 'b'], { maxSize: 1 });
+        const queue = await make(['a', 'b'], { maxSize: 3 });
+        const free = await make(['a', 'b'], {});
         const items = [{ queue: free, payload: 1 }, { queue, payload: 1 }, { queue, partition: 'other', payload: 1 }];
         const batch = await c.queen.take(queue, ['a', 'b']);
         for (const answer of await Promise.all(Array.from({ length: 8 }, () => c.queen.pushItems(items)))) {
@@ -179,14 +178,14 @@ describe('failing work', { concurrency: 4 }, () => {
     });
 
     it('maxSize holds for concurrent pushes, and duplicates use no room', async () => {
-        const queue = await make(['a'], { enforce: ['maxSize'], maxSize: 10 });
+        const queue = await make(['a'], { maxSize: 10 });
         await c.queen.pushItems([{ queue, payload: 1, transactionId: 'a' }]);
         const answers = await Promise.all(Array.from({ length: 30 }, (_, n) => c.queen.pushItems([{ queue, partition: `p${n % 4}`, payload: n }])));
         assert.deepEqual([201, 429].map((status) => answers.filter((a) => a.status === status).length), [9, 21]);
     });
 
     it('maxSize refuses a transaction, unless it also acks from that queue', async () => {
-        const queue = await make(['a'], { enforce: ['maxSize'], maxSize: 1 });
+        const queue = await make(['a'], { maxSize: 1 });
         const operations = [{ type: 'push', queue, payload: 1, transactionId: 'b' }];
         assertError(await c.queen.post('/api/v1/transaction', { operations }), 429);
         const { partitionId, leaseId } = await c.queen.take(queue, ['a']);
@@ -196,15 +195,13 @@ describe('failing work', { concurrency: 4 }, () => {
     });
 
     describe('defaults of a host', () => {
-        const env = { QUEEN_DEFAULT_ENFORCE: 'retryDelay, maxSize', QUEEN_DEFAULT_RETRY_SCOPE: 'message', QUEEN_DEFAULT_MAX_DELIVERIES: '1' };
+        const env = { QUEEN_DEFAULT_RETRY_SCOPE: 'message', QUEEN_DEFAULT_MAX_DELIVERIES: '1' };
         const far = useFarHost(c, { workers: 1, env });
 
         it('apply to queues that do not choose', async () => {
             const queue = await make(['a', 'poison'], { retryDelay: HOUR, retryLimit: 1 });
-            await far.queen.configure(queue, { maxSize: 2 });
-            assertError(await far.queen.pushItems([{ queue, payload: 1 }]), 429);
             assert.equal(await endPause(await fail(queue, ['a', 'poison'], {}, far.queen)), 1);
-            await far.queen.configure(queue, { enforce: [] });
+            await far.queen.configure(queue, { retryDelay: 0 });
             await (await far.queen.take(queue, ['a', 'poison'])).ack([['a', 'completed'], ['poison', 'failed']]);
             assert.deepEqual(await drain(queue, { batch: 1 }, far.queen), ['poison']);
         });
@@ -220,13 +217,13 @@ describe('failing work', { concurrency: 4 }, () => {
     it('options are checked, reported when set, and warned about when not in effect', async () => {
         const queue = unique();
         const configure = (options) => c.queen.post('/api/v1/configure', { queue, options });
-        for (const bad of [{ enforce: 'maxSize' }, { enforce: ['ttl'] }, { retryScope: 'x' }, { maxDeliveries: -1 }, { maxDeliveries: 'x' }, { retryBackoff: 0 }]) {
+        for (const bad of [{ retryScope: 'x' }, { maxDeliveries: -1 }, { maxDeliveries: 'x' }, { retryBackoff: 0 }]) {
             assertError(await configure(bad), 400, new RegExp(Object.keys(bad)[0]));
         }
-        assert.match((await configure({ retryBackoff: 2 })).headers['queen-warning'], /until enforce lists retryDelay/);
+        assert.equal((await configure({ retryBackoff: 2 })).json.options.retryBackoff, 2);
         assert.match((await configure({ ttl: 2 })).headers['queen-warning'], /maxWaitTimeSeconds/);
         assert.equal((await configure(PAUSED)).headers['queen-warning'], undefined);
         const { options } = (await configure({ retryBackoff: null })).json;
-        assert.deepEqual([options.enforce, options.retryBackoff], [['retryDelay'], undefined]);
+        assert.equal(options.retryBackoff, undefined);
     });
 });

@@ -183,7 +183,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
     });
 
     describe('the message after a failed one has no pause and its own retries', () => {
-        const options = { enforce: ['retryDelay'], retryDelay: 3600000, retryLimit: 1 };
+        const options = { retryDelay: 3600000, retryLimit: 1 };
         const fail = (queue, batch) => ack(batch, 'a', 'failed');
         const expire = (queue) => deleteOld(c, queue, options);
         const complete = (queue, batch) => ack(batch, 'a', 'completed', NO_LEASE);

@@ -27,7 +27,7 @@ describe('newer features in combination', { concurrency: 4 }, () => {
         const move = async () => (await own.post('/api/v1/transaction', { positions: [{ queue, offset: 1, ...group }] })).json;
         await c.queen.push(queue, ['a', 'b']);
         assert.equal((await move()).reason, 'queue_not_found');
-        await own.configure(queue, { enforce: ['maxSize'], maxSize: 2 });
+        await own.configure(queue, { maxSize: 2 });
         await own.push(queue, ['x', 'y']);
         const full = await own.pushItems([{ queue, payload: 1 }]);
         assertError(full, 429);
@@ -63,7 +63,7 @@ describe('newer features in combination', { concurrency: 4 }, () => {
 
     it('among concurrent transactions, only those that fail a message pause their partition', async () => {
         const queue = unique();
-        await c.queen.configure(queue, { enforce: ['retryDelay'], retryDelay: 3600000 });
+        await c.queen.configure(queue, { retryDelay: 3600000 });
         const acks = [];
         for (let n = 0; n < 8; n++) {
             await c.queen.push(queue, ['a', `b${n}`], `p${n}`);

@@ -9,7 +9,7 @@ import { quiet } from '../../lib/quiet.mjs';
 
 const c = useQueen();
 const WORKERS = { consumerGroup: 'workers' };
-const LIMITED = { maxSize: 2, enforce: ['maxSize'] }, JOBS = { profile: 'jobs' };
+const LIMITED = { maxSize: 2 }, JOBS = { profile: 'jobs' };
 
 async function get(path, parameters = {}) {
     const answer = await c.queen.get(`/api/v1/${path}${query(parameters)}`);

@@ -12,7 +12,7 @@ const DEFAULTS = {
 const OTHER = {
     priority: 7, leaseTime: 45, retryLimit: 9, retryDelay: 250, maxSize: 1000, ttl: 60, deadLetterQueue: false, dlqAfterMaxRetries: false,
     delayedProcessing: 2, windowBuffer: 3, retentionSeconds: 100, completedRetentionSeconds: 50, retentionEnabled: true, encryptionEnabled: true,
-    maxWaitTimeSeconds: 500, minPopWaitTime: 250, dedupWindowSeconds: 10, retentionSinkHold: 'sink-A_1.x', retentionSinkHoldMaxSeconds: 3600,
+    maxWaitTimeSeconds: 500, minPopWaitTime: 250, dedupWindowSeconds: 10, retentionSinkHold: '', retentionSinkHoldMaxSeconds: 3600,
 };
 
 describe('configure', { concurrency: 8 }, () => {
@@ -139,7 +139,7 @@ describe('configure', { concurrency: 8 }, () => {
         for (const mode of ['Merge', 'REPLACE', '', 'upsert', true, 1, {}, []]) {
             it(`mode ${JSON.stringify(mode)}`, () => keeps((queue) => ({ queue, mode, options: { ttl: 1 } }), 400, /mode/));
         }
-        for (const [option, values] of [['retentionSinkHold', ['a b', 'é', 'x'.repeat(65), 'a/b']], ['retentionSinkHoldMaxSeconds', [59, 0, -1, 31536001]]]) {
+        for (const [option, values] of [['retentionSinkHold', ['lake', ' ', 'x'.repeat(65)]], ['retentionSinkHoldMaxSeconds', [59, 0, -1, 31536001]]]) {
             for (const value of values) {
                 it(`${option} ${JSON.stringify(value).slice(0, 20)}`, async () => {
                     const answer = await keeps((queue) => ({ queue, options: { ttl: 1, [option]: value } }), 400);

@@ -7,7 +7,7 @@ import { quiet } from '../../lib/quiet.mjs';
 
 /* How long a worker may use the options that it has read. */
 const TRUST_MS = 1000;
-const OPTIONS = [{ profile: 'jobs' }, { profile: 'jobs', maxSize: 100 }, { spread: 4 }, { maxSize: 5, enforce: ['maxSize'] }, { encryptionEnabled: true }];
+const OPTIONS = [{ profile: 'jobs' }, { profile: 'jobs', maxSize: 100 }, { spread: 4 }, { maxSize: 5 }, { encryptionEnabled: true }];
 
 const c = useQueen({ env: { QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32) } });
 

@@ -1,8 +1,7 @@
-// What configure does to a queue that a delayed push has created, and to a job queue that gets spread 0.
+// What configure does to a queue that a delayed push has created.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { unique, useQueen } from '../../lib/queen.mjs';
-import { finish } from '../ctl/program.mjs';
 
 describe('configure', { concurrency: true }, () => {
     const c = useQueen();
@@ -26,12 +25,4 @@ describe('configure', { concurrency: true }, () => {
         await c.queen.push(queues[1], ['now']);
         for (const queue of queues) assert.equal((await c.queen.post('/api/v1/configure', { queue, mode: 'create' })).status, 409);
     });
-
-    it('warns if spread 0 makes jobs serial', async () => {
-        const { err } = await finish(c, ['configure', unique(), 'profile=jobs', 'spread=0'], { warns: true });
-        assert.match(err, /warning.*jobs run one at a time.*set leaseScope to message/);
-    });
-
-    it('does not warn of another spread 0', () => Promise.all([[], ['profile=jobs', 'leaseScope=message']]
-        .map((more) => finish(c, ['configure', unique(), 'spread=0', ...more]))));
 });

@@ -114,7 +114,7 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
 
     it('lastConsumedAt follows acks, and no pop, nack, seek or clear', async () => {
         const queue = unique();
-        await c.queen.configure(queue, { retryDelay: 3_600_000, enforce: ['retryDelay'] });
+        await c.queen.configure(queue, { retryDelay: 3_600_000 });
         await c.queen.push(queue, ['a', 'b', 'c', 'd'], 'p');
         const first = await lease(queue, 'p', 1);
         assert.equal(await lastConsumed(queue), null);
@@ -175,7 +175,7 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
 
     it('takes no failure for an ack under retryMode "later", but the completion of a retry', async () => {
         const queue = unique();
-        await c.queen.configure(queue, { retryMode: 'later', retryDelay: 0, retryLimit: 9, enforce: ['retryDelay'] });
+        await c.queen.configure(queue, { retryMode: 'later', retryDelay: 0, retryLimit: 9 });
         await c.queen.push(queue, ['a'], 'p');
         for (const delivery of ['first', 'retry']) {
             await (await lease(queue, 'p', 1)).ack([['a', 'failed']]);

@@ -6,7 +6,7 @@ import { ackOf, jobQueue } from '../../lib/jobs.mjs';
 import { Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 const GROUP = { consumerGroup: 'billing', subscriptionMode: 'all', leaseSeconds: 900 };
-const LONG_PAUSE = { retryDelay: 3_600_000, enforce: ['retryDelay'] };
+const LONG_PAUSE = { retryDelay: 3_600_000 };
 
 describe("the states of a group's partitions", () => {
     const c = useQueen();

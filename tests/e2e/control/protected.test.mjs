@@ -17,7 +17,7 @@ const GUARDED = { ...RETAINED, completedRetentionSeconds: 60, maxSize: 50, encry
 const admin = bearer(await sign({ role: 'admin', sub: 'ops' }));
 const service = bearer(await sign({ role: 'read-write', sub: 'shop' }));
 
-const c = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET, QUEEN_DEFAULT_ENFORCE: 'maxSize' } });
+const c = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
 
 async function configure(who, queue, options, rest) {
     const answer = await c.queen.post('/api/v1/configure', { queue, namespace: null, task: null, options, ...rest }, who);
@@ -55,11 +55,10 @@ describe('a call that weakens a queue', { concurrency: true }, () => {
         [RETAINED, { retentionSeconds: 5 }, 'retentionSeconds was lowered from 900 to 5'],
         [RETAINED, { retentionSeconds: '901' }, 'retentionSeconds was raised from 900 to 901'],
         [{ maxWaitTimeSeconds: 9 }, { maxWaitTimeSeconds: null }, 'maxWaitTimeSeconds 9 is no longer in effect'],
-        [{ maxSize: 5 }, { enforce: ['priority'] }, 'maxSize 5 is no longer in effect'],
+        [{ maxSize: 5 }, { maxSize: null }, 'maxSize 5 is no longer in effect'],
         [{ maxSize: 5 }, { maxSize: 6 }, 'maxSize was raised from 5 to 6'],
         [{ maxSize: 5 }, { maxSize: 4 }],
-        [{ maxSize: 5, enforce: ['maxSize'] }, { enforce: null }],
-        [{ maxSize: 5, enforce: [], retentionSeconds: 7 }, BARE],
+        [{ retentionSeconds: 7 }, BARE],
         [{}, GUARDED],
     ]) {
         it(`${JSON.stringify(before)}, then ${JSON.stringify({ ...change, ...rest })}: ${warning ?? 'no warning'}`, async () => {
@@ -101,8 +100,8 @@ describe('a protected queue', () => {
     });
 
     it('does not warn about a call that would change nothing', async () => {
-        const queue = await made({ protected: 'true', enforce: ['priority', 'maxSize'] });
-        for (const options of [BARE, {}, { protected: true, enforce: ['maxSize', 'priority'] }]) assert.deepEqual((await configure(service, queue, options)).all, []);
+        const queue = await made({ protected: 'true' });
+        for (const options of [BARE, {}, { protected: true }]) assert.deepEqual((await configure(service, queue, options)).all, []);
         assertError(await c.queen.post('/api/v1/configure', { queue, options: { protected: 'maybe' } }, admin), 400, /protected must be a boolean/);
     });
 

@@ -108,25 +108,25 @@ describe('GET /api/v1/resources/queue-options', () => {
         assert.deepEqual(options.filter((o) => !o.hasEffect).map((o) => o.name), ['ttl', 'retentionSinkHold', 'retentionSinkHoldMaxSeconds']);
     });
 
-    it('has defaults that configure takes back, with no warning but that about retryDelay', async () => {
+    it('has defaults that configure takes back, without a warning', async () => {
         const [options, fresh, filled] = [await table(), unique(), unique()];
         const defaults = (rows) => Object.fromEntries(rows.map((o) => [o.name, o.default]));
         await configure(fresh, {});
         assert.deepEqual(await stored(fresh), defaults(options.filter((o) => !o.optional)));
-        assert.equal((await configure(filled, defaults(options))).headers['queen-warning'], 'option retryDelay has no effect until enforce lists retryDelay');
+        assert.equal((await configure(filled, defaults(options))).headers['queen-warning'], undefined);
         const unstored = { rateLimit: null, from: null, where: null, partitionBy: null, start: 'now' };
         assert.deepEqual({ ...unstored, ...await stored(filled) }, defaults(options));
     });
 
     it('has only the types that released forms know', async () => {
         const options = await table();
-        assert.deepEqual([...new Set(options.map((o) => o.type))].sort(), ['boolean', 'choice', 'choices', 'integer', 'rate', 'string']);
+        assert.deepEqual([...new Set(options.map((o) => o.type))].sort(), ['boolean', 'choice', 'integer', 'rate', 'string']);
         assert.deepEqual(options.filter((o) => o.format).map((o) => [o.name, o.format]), [['from', 'sources']]);
     });
 
     it("has the host's settings as defaults", async () => {
-        const listed = await optionsOfHost(c.instance, { enforce: 'maxSize, priority', retryScope: 'message', maxDeliveries: 7 });
+        const listed = await optionsOfHost(c.instance, { retryScope: 'message', maxDeliveries: 7 });
         const defaults = Object.fromEntries(listed.map((o) => [o.name, o.default]));
-        assert.deepEqual([defaults.enforce, defaults.retryScope, defaults.maxDeliveries], [['maxSize', 'priority'], 'message', 7]);
+        assert.deepEqual([defaults.retryScope, defaults.maxDeliveries], ['message', 7]);
     });
 });

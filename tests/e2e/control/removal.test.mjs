@@ -106,7 +106,7 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
 
     it('does not offer it while a queue of higher priority keeps the consumer busy', async () => {
         const namespace = unique();
-        const [low, high] = [await filled({ namespace }), await filled({ namespace, priority: 9, enforce: ['priority'] })];
+        const [low, high] = [await filled({ namespace }), await filled({ namespace, priority: 9 })];
         const pop = async (parameters) => assert.equal((await c.queen.get(`/api/v1/pop${query({ ...G, namespace, ...parameters })}`)).status, 200);
         const age = async () => { for (const queue of [low, high]) await ageGroup(c.instance, queue, 'g'); };
         await pop({ leaseSeconds: 10000 });
@@ -194,14 +194,14 @@ describe('removing groups and moving cursors', { concurrency: 4 }, () => {
     });
 
     it('says that a queue is full exactly when it refuses a push', async () => {
-        const queue = await filled({ maxSize: 3 });
+        const queue = await filled({});
         const check = async (expected, maxSize) => {
             const found = await why(queue);
             assert.deepEqual([found.full, found.maxSize, found.findings.map((f) => f.state)], [expected, maxSize, expected ? ['full'] : []]);
             assert.equal((await c.queen.pushItems([{ queue, payload: 1 }])).status, expected ? 429 : 201);
         };
         await check(false, null);
-        await c.queen.configure(queue, { maxSize: 5, enforce: ['maxSize'] });
+        await c.queen.configure(queue, { maxSize: 5 });
         await check(false, 5);
         await check(true, 5);
     });

@@ -149,7 +149,7 @@ describe('truncating a partition', () => {
     });
 
     it('with force makes room under maxSize, and wakes a poll that waited for the pause of a deleted message', async () => {
-        const queue = await filled('ab', { maxSize: 2, retryDelay: DAY_MS, retryDelayMax: DAY_MS, enforce: ['maxSize', 'retryDelay'] });
+        const queue = await filled('ab', { maxSize: 2, retryDelay: DAY_MS, retryDelayMax: DAY_MS });
         const pushOne = async () => (await c.queen.pushItems([{ queue, partition: 'p', payload: 1 }])).status;
         await (await c.queen.take(queue, ['a'], G)).ack([['a', 'failed']]);
         assert.notEqual(await pushOne(), 201);

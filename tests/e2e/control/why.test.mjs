@@ -40,7 +40,7 @@ describe('finding what is stuck', { concurrency: 4 }, () => {
     });
 
     it('shows a retry pause, and lists failing partitions first', async () => {
-        const queue = await filled({ enforce: ['retryDelay'], retryDelay: 600000 });
+        const queue = await filled({ retryDelay: 600000 });
         await c.queen.take(queue, ['a'], G);
         await c.queen.push(queue, ['x', 'y'], 'later');
         await (await c.queen.take(queue, ['x', 'y'], { ...G, batch: 2 })).ack([['x', 'completed'], ['y', 'failed']]);
@@ -51,7 +51,7 @@ describe('finding what is stuck', { concurrency: 4 }, () => {
     });
 
     it("dead-letters a named group's head by request, which ends its pause", async () => {
-        const queue = await filled({ enforce: ['retryDelay'], retryDelay: 600000 });
+        const queue = await filled({ retryDelay: 600000 });
         const batch = await c.queen.take(queue, ['a'], G);
         const remove = (id, consumerGroup) => c.queen.post(`/api/v1/messages/${batch.partitionId}/${id}/dlq`, { consumerGroup });
         assertError(await remove('a', 'g'), 409, /leased/);

@@ -106,7 +106,7 @@ describe('the OpenAPI document', () => {
     it('describes optional forms, empty answers and errors', async () => {
         const w = await tenant();
         const { queue } = w;
-        const control = { enforce: ['maxSize'], maxSize: 1, retryScope: 'message', retryBackoff: 2, retryDelayMax: 9, maxDeliveries: 3 };
+        const control = { maxSize: 1, retryScope: 'message', retryBackoff: 2, retryDelayMax: 9, maxDeliveries: 3 };
         for (const [status, request, body] of [
             [201, 'POST push', { items: [{ ...item(w, 'rich'), headers: { a: 'b' }, traceId: randomUUID() }] }],
             [200, 'POST fetch', { entries: [{ queue, partition: w.mark, offset: 3 }, { queue: 'none', offset: 0 }] }],
@@ -161,7 +161,7 @@ describe('the OpenAPI document', () => {
         const group = `consumer-groups/g/queues/${queue}`;
         const [pop, why] = [`GET pop/queue/${queue}?consumerGroup=g&batch=1&leaseSeconds=900`, `GET resources/queues/${queue}/why`];
         const endLease = `POST ${group}/partitions/${w.mark}/end-lease`;
-        const limits = { paused: true, maxConcurrency: 1, rateLimit: { messages: 1, perSeconds: 3600 }, maxDeliveries: 5, maxSize: 1, enforce: ['maxSize'] };
+        const limits = { paused: true, maxConcurrency: 1, rateLimit: { messages: 1, perSeconds: 3600 }, maxDeliveries: 5, maxSize: 1 };
         for (const [request, shows, body] of [
             ['POST ack', '"success":true', ack(w, { status: 'failed', error: 'declined' })],
             [`GET messages/${w.partitionId}/held`, 'lastErrors'], [why, 'declined'],

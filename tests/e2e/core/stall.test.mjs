@@ -38,7 +38,7 @@ async function assertServedAfterStall(send) {
 }
 
 it('a lock that is held for 3 s refuses no write', async () => {
-    await c.queen.configure('limited', { enforce: ['maxSize'], maxSize: 1000 });
+    await c.queen.configure('limited', { maxSize: 1000 });
     await assertServedAfterStall(() => ({
         limited: times(100, () => push('limited')),
         pushes: times(800, () => push('plain')),
@@ -48,6 +48,6 @@ it('a lock that is held for 3 s refuses no write', async () => {
 });
 
 it('pushes that go on to wait for a queue with maxSize do not hide the stall', async () => {
-    await c.queen.configure('mixed', { enforce: ['maxSize'], maxSize: 1000 });
+    await c.queen.configure('mixed', { maxSize: 1000 });
     await assertServedAfterStall(() => ({ pushes: times(1200, (n) => push(n % 4 === 0 ? 'mixed' : 'plain')) }));
 });

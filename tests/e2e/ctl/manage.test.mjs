@@ -16,13 +16,13 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
 
     it('configure sets options of every type, and keeps the others', async () => {
         const queue = unique();
-        const created = await ctl(['configure', queue, 'maxDeliveries=2', 'rateLimit=100/60s', 'enforce=retryDelay,maxSize',
+        const created = await ctl(['configure', queue, 'maxDeliveries=2', 'rateLimit=100/60s',
             'namespace=007', 'task=12', 'retryScope=message', 'deadLetterQueue=on']);
         assert.match(created.err + created.out, /^Created[^]*\nmaxDeliveries +2 /);
         await ctl(['configure', queue, 'maxDeliveries=null', 'maxConcurrency=4']);
         const { options, namespace, task } = await json(['configure', queue]);
-        assert.deepEqual([options.maxDeliveries, options.maxConcurrency, options.rateLimit, options.enforce.sort(), options.retryScope, namespace, task],
-            [undefined, 4, { messages: 100, perSeconds: 60 }, ['maxSize', 'retryDelay'], 'message', '007', '12']);
+        assert.deepEqual([options.maxDeliveries, options.maxConcurrency, options.rateLimit, options.retryScope, namespace, task],
+            [undefined, 4, { messages: 100, perSeconds: 60 }, 'message', '007', '12']);
         await ctl(['configure', queue, 'rateLimit={"perSeconds":1,"messages":5}']);
         assert.match((await ctl(['configure', queue])).out, /\nleaseTime +300 +seconds\n[^]*\npaused +false/);
     });

@@ -170,7 +170,7 @@ describe('queenctl push', { concurrency: 4 }, () => {
 
     const limited = async (maxSize) => {
         const queue = unique();
-        await c.queen.configure(queue, { enforce: ['maxSize'], maxSize });
+        await c.queen.configure(queue, { maxSize });
         return queue;
     };
 

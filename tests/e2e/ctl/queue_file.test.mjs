@@ -36,12 +36,12 @@ describe('a queue file', { concurrency: 6 }, () => {
 
     it('copies queues exactly, and matches in any layout and for any caller', async () => {
         const [source, copy] = [user(), user()], odd = 'é "q"/\u009b';
-        await source.ctl(['configure', 'shop.mail', 'profile=jobs', 'rateLimit=9/m', 'maxDeliveries=0', 'task=', 'enforce=maxSize,retryDelay']);
+        await source.ctl(['configure', 'shop.mail', 'profile=jobs', 'rateLimit=9/m', 'maxDeliveries=0', 'task=']);
         await source.ctl(['schedule', 'set', odd, 'a/b', '--cron', '@yearly', '--timezone', 'Europe/Rome', '-p', 'p',
             '--headers', '{"a":"b"}', '--payload', '{"n": 12345678901234567890123, "s": "a b\\u0000"}']);
         const { out } = await source.ctl(['export']);
         assert.deepEqual(JSON.parse(out).queues['shop.mail'].options,
-            { profile: 'jobs', rateLimit: { messages: 9, perSeconds: 60 }, maxDeliveries: 0, task: '', enforce: ['maxSize', 'retryDelay'] });
+            { profile: 'jobs', rateLimit: { messages: 9, perSeconds: 60 }, maxDeliveries: 0, task: '' });
         assert.match(out, /^ {10}"payload": \{"n":12345678901234567890123,"s":"a b\\u0000"\}$/m);
         await copy.apply(out);
         assert.equal((await copy.ctl(['export', 'shop.mail', odd, odd])).out, out);

@@ -100,7 +100,7 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
 
     it('shows a full queue, its limits and its schedules', async () => {
         const queue = unique();
-        await ctl(['configure', queue, 'enforce=maxSize', 'maxSize=2', 'maxConcurrency=3', 'rateLimit=1/3600']);
+        await ctl(['configure', queue, 'maxSize=2', 'maxConcurrency=3', 'rateLimit=1/3600']);
         await ctl(['schedule', 'set', queue, 'k', '--every', '86400', '--payload', '1']);
         await c.queen.push(queue, ['a', 'b']);
         await c.queen.pop(queue, { ...G, autoAck: true });

@@ -61,7 +61,7 @@ describe('a typed file', { concurrency: 3 }, () => {
         for (const [input, cause] of Object.entries({
             'queues:\n  mail: {}\n': /YAML/, '# Our queues\r\n---\r\nqueues: {}': /YAML/, 'namespace: a': /YAML/, '[queues.mail]\nleaseTime = 5\n': /TOML/, '{\\rtf1 x}': /rich text/,
             [`# note\n${file('')}`]: /line 1 column 1; JSON has no comments/, [file('"ttl":1 // note')]: /line 2 column 9; JSON has no comments/, [file('/* note */')]: /comments/,
-            [file('"ttl":1,')]: /line 3 column 1; JSON allows no trailing comma/, [file('"enforce":["maxSize", ]')]: /trailing comma/,
+            [file('"ttl":1,')]: /line 3 column 1; JSON allows no trailing comma/, [file('"from":["orders", ]')]: /trailing comma/,
             [file('“ttl”:1')]: /curly quote/, [file('"task":"a”')]: /curly quote/, [file("'ttl':1")]: /single quotes/, [file('ttl:1')]: /needs double quotes/,
             [file('\u00a0"ttl":1')]: /non-breaking/, [file('"priority":−1')]: /dash/, [file('"ttl":${TTL}')]: /variable/, [file('"ttl":{{ ttl }}')]: /variable/,
             [file('"ttl":1,000')]: /thousands/, [file('"ttl":1_000')]: /thousands/, [file('"ttl":30s')]: /without a unit/, [file('"protected":True')]: /writes true/,

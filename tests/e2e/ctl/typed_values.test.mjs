@@ -25,7 +25,7 @@ describe('typed values', () => {
 
     it('the API suggests JSON that it accepts', async () => {
         const queue = unique();
-        for (const [name, wrong] of Object.entries({ rateLimit: '100/m', leaseTime: '5m', paused: 'y', enforce: 'maxSize', task: 7, retentionSinkHoldMaxSeconds: '1d' })) {
+        for (const [name, wrong] of Object.entries({ rateLimit: '100/m', leaseTime: '5m', paused: 'y', task: 7, retentionSinkHoldMaxSeconds: '1d' })) {
             const { json } = await c.queen.post('/api/v1/configure', { queue, options: { [name]: wrong } });
             await c.queen.configure(queue, { [name]: JSON.parse(json.error.split(' ').at(-1)) });
         }

@@ -42,7 +42,7 @@ describe('the account examples', { timeout: 240000 }, () => {
     }
 
     before(async () => {
-        instance = await startInstance({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+        instance = await startInstance({ workers: 1, defaultPause: true, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
         queen = new Queen(instance);
         token = await sign({ sub: 'example', role: 'admin' });
     });

@@ -88,7 +88,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
 
     // The pages use fixed names, so they get an instance of their own.
     before(async () => {
-        instance = await startInstance({ workers: 1 });
+        instance = await startInstance({ workers: 1, defaultPause: true });
         queen = new Queen(instance);
     });
     after(async () => {

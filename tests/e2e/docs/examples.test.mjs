@@ -15,7 +15,7 @@ const VALID = { total: 1 };
 describe('the consumer examples', { timeout: 240000 }, () => {
     let instance, queen, token;
     before(async () => {
-        instance = await startInstance({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+        instance = await startInstance({ workers: 1, defaultPause: true, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
         queen = new Queen(instance);
         token = await sign({ sub: 'example', role: 'read-write' });
     });

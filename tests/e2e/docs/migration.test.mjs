@@ -10,7 +10,7 @@ import { finish } from '../ctl/program.mjs';
 const ADDRESS = 'http://127.0.0.1:6632';
 
 describe("a broker with the settings of the page's first step", () => {
-    const c = useQueen({ workers: 1, env: firstSettings() });
+    const c = useQueen({ workers: 1, defaultPause: true, env: firstSettings() });
 
     it('keeps the early messages only for groups that have popped, and for consumers without a group', async () => {
         await c.queen.configure('orders');

@@ -22,13 +22,12 @@ function fieldsOf(range) {
 }
 
 /* The JSON schema of what configure accepts for one of optionRules(). */
-function schemaOf({ type, low, high, refuse, pattern, choices, fields }) {
+function schemaOf({ type, low, high, refuse, choices, fields }) {
     const integer = (minimum, maximum) => ({ type: 'integer', minimum, maximum });
     switch (type) {
     case 'integer': return refuse ? integer(low, high) : { type, format: 'int32' };
-    case 'string': return pattern ? { type, pattern: `^${pattern}$` } : { type, maxLength: high, pattern: '^[^\\x00]*$' };
+    case 'string': return { type, maxLength: high, pattern: '^[^\\x00]*$' };
     case 'choice': return { type: 'string', enum: choices };
-    case 'choices': return { type: 'array', maxItems: choices.length, items: { type: 'string', enum: choices } };
     case 'rate': return { type: 'object', required: fields.map((field) => field.name), additionalProperties: false,
         properties: Object.fromEntries(fields.map(({ name, min, max }) => [name, integer(min, max)])) };
     default: return { type };
@@ -91,10 +90,9 @@ describe('the table of queue options', () => {
     it('has the values that apply while an option is unset', async () => {
         const settings = await c.instance.queenctl('config');
         const setting = (name) => new RegExp(`^QUEEN_DEFAULT_${name}=(\\S*)`, 'm').exec(settings)[1];
-        assert.equal(documented.enforce.join(), setting('ENFORCE'));
         assert.equal(documented.retryScope, setting('RETRY_SCOPE'));
         assert.equal(String(documented.maxDeliveries), setting('MAX_DELIVERIES'));
-        assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000 }, 2), 1000 * documented.retryBackoff);
+        assert.equal(await retryPauseMs(c.instance, { retryDelay: 500 }, 2), 500 * documented.retryBackoff);
         assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000, retryBackoff: 100 }, 9), documented.retryDelayMax);
     });
 
@@ -115,7 +113,7 @@ describe('the table of queue options', () => {
                 assert.deepEqual(await stored(queue), earlier);
             };
             const words = [...range.matchAll(/`"(\w+)"`/g)].map((match) => match[1]);
-            const length = /^up to (\d+) (bytes|of `A-Za-z0-9._-`)$/.exec(range);
+            const length = /^up to (\d+) bytes$/.exec(range);
 
             if (numbers) {
                 for (const [end, beyond, warning] of [[numbers.low, numbers.low - 1, /raised to the minimum/], [numbers.high, numbers.high + 1, /lowered to the maximum/]]) {
@@ -139,13 +137,15 @@ describe('the table of queue options', () => {
             } else if (length) {
                 await accepts('Az0._-'.padEnd(Number(length[1]), 'x'));
                 await refuses('x'.repeat(Number(length[1]) + 1));
-                await (length[2] === 'bytes' ? accepts : refuses)('a b');
+                await accepts('a b');
+            } else if (range === 'empty') {
+                await accepts('');
+                await refuses('lake');
             } else {
-                const shape = (word) => (range.startsWith('list of ') ? [word] : word);
-                for (const word of words) await accepts(shape(word));
-                await refuses(shape('other'));
+                for (const word of words) await accepts(word);
+                await refuses('other');
                 // The refusal lists every word that the product takes.
-                const { error } = (await configure(queue, { [option]: shape('other') })).json;
+                const { error } = (await configure(queue, { [option]: 'other' })).json;
                 assert.deepEqual([...error.split(', found')[0].matchAll(/"(\w+)"/g)].map((match) => match[1]), words);
             }
         });

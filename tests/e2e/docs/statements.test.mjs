@@ -9,7 +9,7 @@ import { finish } from '../ctl/program.mjs';
 const quoted = (page, pattern) => (pattern.exec(proseOf(page)) ?? assert.fail(`${page} lacks ${pattern}`))[1];
 
 describe('as the manual says,', { concurrency: true }, () => {
-    const c = useQueen();
+    const c = useQueen({ workers: 1, defaultPause: true });
     const ONE = { batch: 1 }, PATIENT = { waitMs: 60000 };
 
     async function jobQueue(options = {}) {
@@ -51,6 +51,7 @@ describe('as the manual says,', { concurrency: true }, () => {
     it('completed and a dead letter complete the earlier messages, and other acks leave them open', async () => {
         for (const [status, next] of [['completed', 'c'], ['dlq', 'c'], ['failed', 'a'], ['retry', 'a']]) {
             const queue = unique();
+            await c.queen.configure(queue, { retryDelay: 0 });
             await c.queen.push(queue, ['a', 'b']);
             await (await c.queen.take(queue, ['a', 'b'], { batch: 2 })).ack([['b', status]]);
             await c.queen.push(queue, ['c']);
@@ -114,7 +115,7 @@ describe('as the manual says,', { concurrency: true }, () => {
     });
 
     for (const [column, options, partition] of /** @type {const} */ ([
-        [0, { profile: 'jobs' }, undefined], [1, { profile: 'jobs' }, 'ada'], [2, { enforce: ['retryDelay'] }, 'ada'],
+        [0, { profile: 'jobs' }, undefined], [1, { profile: 'jobs' }, 'ada'], [2, {}, 'ada'],
     ])) {
         it(`column ${column + 1} of the table of kinds says what works`, async () => {
             const queue = unique(), job = `/api/v1/jobs/${queue}`;
@@ -153,25 +154,4 @@ describe('as the manual says,', { concurrency: true }, () => {
         await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, {});
         assert.deepEqual(await ready(), []);
     });
-
-    /** Each returns its warnings. @type {Record<string, (queue: string, options: object) => Promise<string>>} */
-    const WAYS = {
-        configure: async (queue, options) => (await c.queen.post('/api/v1/configure', { queue, options })).headers['queen-warning'] ?? '',
-        apply: async (queue, options) => (await finish(c, ['apply', '-'], { input: JSON.stringify({ queues: { [queue]: { options } } }), warns: true })).err,
-    };
-    for (const [way, send] of Object.entries(WAYS)) {
-        for (const isNew of [true, false]) {
-            it(`${way} warns that spread 0 makes ${isNew ? 'a new' : 'an existing'} job queue serial, and null undoes it`, async () => {
-                const queue = isNew ? unique() : await jobQueue();
-                const warnings = await send(queue, { profile: 'jobs', spread: 0 });
-                await c.queen.push(queue, ['a', 'b']);
-                await c.queen.take(queue, ['a'], ONE);
-                await c.queen.nothing(queue, ONE);
-                assert.match(warnings, /jobs run one at a time/);
-                assert.doesNotMatch(await send(queue, { profile: 'jobs', spread: null }), /one at a time/);
-                await c.queen.push(queue, ['c', 'd']);
-                for (const id of ['c', 'd']) await c.queen.take(queue, [id], ONE);
-            });
-        }
-    }
 });

@@ -5,7 +5,7 @@ import { configureAsReleased } from '../../lib/internals/released_jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
-    enforce: ['retryDelay', 'maxSize', 'priority'], retentionEnabled: true, completedRetentionSeconds: 604800 };
+    retentionEnabled: true, completedRetentionSeconds: 604800 };
 const CREATE = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0,
     completedRetentionSeconds: 0, encryptionEnabled: false };
 
@@ -32,9 +32,9 @@ describe('the profile jobs', { concurrency: true }, () => {
         assertHas(await set(queue, {}, { mode: 'replace' }), JOBS);
     });
 
-    it('takes spread 0 without leaseScope as a wish for order', async () => {
+    it('keeps the order with leaseScope partition', async () => {
         const queue = unique();
-        assertHas(await set(queue, { profile: 'jobs', spread: 0 }), { ...JOBS, leaseScope: 'partition' });
+        assertHas(await set(queue, { profile: 'jobs', leaseScope: 'partition' }), { ...JOBS, leaseScope: 'partition' });
         await c.queen.push(queue, ['a', 'b']);
         await c.queen.take(queue, ['a', 'b'], { batch: 2 });
         assertHas(await set(queue, { spread: null }), JOBS);

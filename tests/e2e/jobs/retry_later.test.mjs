@@ -132,7 +132,7 @@ describe('retryMode later', { concurrency: 4 }, () => {
     });
 
     it('counts a message once, and as pending for maxSize, however often it fails', async () => {
-        const queue = await make(['x'], { retryDelay: 1000 * HOUR, retryLimit: 1, enforce: ['maxSize'], maxSize: 1 }, 'p');
+        const queue = await make(['x'], { retryDelay: 1000 * HOUR, retryLimit: 1, maxSize: 1 }, 'p');
         const totals = async () => {
             const { total, pending, completed, deadLetter } = (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.totals;
             return [total, pending, completed, deadLetter];

@@ -43,7 +43,7 @@ describe('replays of a partition', () => {
     });
 
     it('wait for the pause of the first, while newer messages go on', async () => {
-        const queue = await replayed({ retryDelay: 3_600_000, enforce: ['retryDelay'] });
+        const queue = await replayed({ retryDelay: 3_600_000 });
         await serve(queue, 0, 'failed');
         await c.queen.nothing(queue, GROUP);
         await c.queen.nothing(queue, { ...GROUP, partition: 'p' });
@@ -59,13 +59,13 @@ describe('replays of a partition', () => {
     });
 
     it('reach a waiting poll when the pause ends, and go on when the first is dead again', async () => {
-        const queue = await replayed({ retryDelay: 1500, retryLimit: 1, enforce: ['retryDelay'] });
+        const queue = await replayed({ retryDelay: 1500, retryLimit: 1 });
         for (const [offset, status] of [[0, 'failed'], [0, 'failed'], [1, 'completed'], [2, 'completed']])
             await serve(queue, offset, status, { wait: true, timeout: 60_000 });
     });
 
     it('step aside under retryMode later, like any message', async () => {
-        const queue = await replayed({ retryDelay: 3_600_000, retryMode: 'later', enforce: ['retryDelay'] });
+        const queue = await replayed({ retryDelay: 3_600_000, retryMode: 'later' });
         for (const [offset, status] of [[0, 'failed'], [1, 'completed'], [2, 'completed']]) await serve(queue, offset, status);
     });
 

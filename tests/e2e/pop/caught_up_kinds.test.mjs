@@ -37,7 +37,7 @@ const CASES = {
     'for several partitions': { polls: [byName({ batch: 10, partitions: 10 })] },
     'by namespace': { polls: [byNamespace({ autopilot: true })] },
     'from a named partition': { partition: 'p' },
-    'with a maxSize and no dedup window': { options: { maxSize: 100, enforce: ['maxSize'], dedupWindowSeconds: 0 } },
+    'with a maxSize and no dedup window': { options: { maxSize: 100, dedupWindowSeconds: 0 } },
     'below a rateLimit, beside another group': { polls: TWO_GROUPS, options: { rateLimit: { messages: 1000, perSeconds: 1 } } },
     'below a maxConcurrency, beside another group': { polls: TWO_GROUPS, options: { maxConcurrency: 100 } },
 };

@@ -30,7 +30,7 @@ describe('after configure on another host', () => {
             await far.queen.take(queue, ['j2'], ONE);
             await far.queen.take(queue, ['j2'], ONE, { waitMs: 20000 });
         }],
-        [{ enforce: ['maxSize'], maxSize: 2 }, async (queue) => assert.equal((await far.queen.pushItems([{ queue, payload: 1 }])).status, 429)],
+        [{ maxSize: 2 }, async (queue) => assert.equal((await far.queen.pushItems([{ queue, payload: 1 }])).status, 429)],
     ];
 
     for (const leaseScope of ['partition', 'message']) {

@@ -78,7 +78,7 @@ describe('a long poll by labels', () => {
     });
 
     it('serves the higher priority first, also of one push, and spans queues in one answer', async () => {
-        const ranked = (priority) => ({ priority, enforce: ['priority'] });
+        const ranked = (priority) => ({ priority });
         const { queues, after } = await namespaceOf(c, ranked(1), ranked(3), ranked(2));
         const pushAll = (round) => c.queen.pushItems(queues.map((queue, i) => ({ queue, transactionId: `${round}${i}`, payload: 1 })));
         assert.deepEqual([await after(() => pushAll('a')), await after(() => {}), await after(() => {})], [['a1'], ['a2'], ['a0']]);

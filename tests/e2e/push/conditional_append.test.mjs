@@ -116,7 +116,7 @@ describe('a conditional append', () => {
 
     it('has one winner for each offset, among rivals on two hosts', async () => {
         const [queue, limited] = [unique(), unique()];
-        await near.queen.configure(limited, { enforce: ['maxSize'], maxSize: 1000 });
+        await near.queen.configure(limited, { maxSize: 1000 });
         for (const name of [queue, limited]) {
             const won = [];
             await Promise.all(times(8, async (writer) => {

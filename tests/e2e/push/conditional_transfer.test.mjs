@@ -101,7 +101,7 @@ describe('a transfer', () => {
 
         it('is not split to fit into a full queue', async () => {
             const queue = unique();
-            await c.queen.configure(queue, { enforce: ['maxSize'], maxSize: 2 });
+            await c.queen.configure(queue, { maxSize: 2 });
             await c.queen.push(queue, ['old'], 'c');
             const items = [item(queue, 'a', 'debit', 0), item(queue, 'b', 'credit', 0)];
             await push(queue, JSON.stringify({ items }), 3, '--max-wait', '1');

@@ -138,7 +138,7 @@ describe('delayed pushes', () => {
 
     it('is refused with the ordinary items that a full queue refuses', async () => {
         const queue = unique();
-        await c.queen.configure(queue, { enforce: ['maxSize'], maxSize: 1 });
+        await c.queen.configure(queue, { maxSize: 1 });
         assert.deepEqual(statuses(await push(item(queue, 'a'), item(queue, 'b', {}))), ['queued', 'queued']);
         assertError(await c.queen.pushItems([item(queue, 'c'), item(queue, 'd', {})]), 429);
         assert.equal(await waiting(queue), 1);
@@ -220,7 +220,7 @@ describe('delayed pushes', () => {
         assert.deepEqual((await delivered(queue)).filter((id) => id !== 'other'), ['first', 'second']);
     });
 
-    for (const [what, options] of Object.entries({ 'a new queue': null, spread: { spread: 4 }, maxSize: { enforce: ['maxSize'], maxSize: 100 } })) {
+    for (const [what, options] of Object.entries({ 'a new queue': null, spread: { spread: 4 }, maxSize: { maxSize: 100 } })) {
         it(`a repeat is a duplicate if only one push has a delay: ${what}`, async () => {
             const queue = unique(), ids = [];
             if (options) await c.queen.configure(queue, options);

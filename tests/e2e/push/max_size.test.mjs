@@ -35,7 +35,7 @@ describe('maxSize', () => {
 
     async function limited(maxSize, options = {}) {
         const queue = unique();
-        await near.queen.configure(queue, { enforce: ['maxSize'], maxSize, ...options });
+        await near.queen.configure(queue, { maxSize, ...options });
         return queue;
     }
     const stored = (queue) => appendedCount(near.instance, queue);
@@ -213,7 +213,7 @@ describe('maxSize', () => {
         const queue = unique();
         await far.queen.push(queue, ['a'], 'p1');
         t.after(await hideFunctions(near.instance, 'limitedQueues'));
-        await near.queen.configure(queue, { enforce: ['maxSize'], maxSize: 10 });
+        await near.queen.configure(queue, { maxSize: 10 });
         assert.deepEqual(tally(await burst(queue, 60)), { stored: 9, queue_full: 51 });
         assert.deepEqual(statuses(await far.queen.pushItems([{ queue, payload: 1 }, { queue: unique(), payload: 1 }])), ['failed', 'queued']);
         assert.equal(await stored(queue), 10);

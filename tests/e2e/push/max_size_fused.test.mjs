@@ -21,7 +21,7 @@ describe('maxSize in the fusion', () => {
 
     it('fills a queue exactly from two hosts', async () => {
         await Promise.all([crowded, ...lost].map((queue) =>
-            near.queen.configure(queue, { enforce: ['maxSize'], maxSize: queue === crowded ? 60 : 2 })));
+            near.queen.configure(queue, { maxSize: queue === crowded ? 60 : 2 })));
         const tooMany = [{ queue: 'probe', payload: 1 }, ...times(61, () => ({ queue: crowded, payload: 1 }))];
         for (const host of [near, far])
             await until(async () => (await host.queen.pushItems(tooMany)).status === 413, 'the host knows the limit');

@@ -23,7 +23,7 @@ describe('the offsets of pushed messages', () => {
         return Object.fromEntries(json.messages.map((message) => [message.transactionId, message.offset]));
     }
 
-    for (const [kind, options] of [['ordinary queue', {}], ['queue with maxSize', { enforce: ['maxSize'], maxSize: 5000 }]]) {
+    for (const [kind, options] of [['ordinary queue', {}], ['queue with maxSize', { maxSize: 5000 }]]) {
         it(`count each partition from 0, and a duplicate has its original's: ${kind}`, async () => {
             const queue = unique();
             await host.queen.configure(queue, options);

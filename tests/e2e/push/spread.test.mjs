@@ -131,7 +131,7 @@ describe('spread', { concurrency: true }, () => {
     });
 
     it('maxSize counts all partitions', async () => {
-        const queue = await spreadQueue({ maxSize: ID_LIST.length, enforce: ['maxSize'] });
+        const queue = await spreadQueue({ maxSize: ID_LIST.length });
         assert.deepEqual(statuses(await c.queen.pushItems(items(queue))), ['queued']);
         assert.equal((await c.queen.pushItems(items(queue, ['more']))).status, 429);
         assert.ok(!Object.values(await places(c.queen, queue)).includes('Default'));

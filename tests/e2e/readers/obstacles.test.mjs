@@ -21,7 +21,7 @@ describe('a reading queue', () => {
 
     it('that is full takes more as it is consumed, and never more than its maxSize', async () => {
         const source = await queue();
-        const reader = await queue({ from: source, maxSize: 4, enforce: ['maxSize'] });
+        const reader = await queue({ from: source, maxSize: 4 });
         await push(source, ...numbered(10));
         await meets(reader, /^full$/);
         assert.equal(await lagOf(c.queen, source, reader), 6);
@@ -38,7 +38,7 @@ describe('a reading queue', () => {
         const source = await queue();
         await push(source, ...numbered(500, 'a'), ['first', { match: true }, 'a'], ['second', { match: true }, 'a']);
         const moves = await watchCursorMoves(c.instance);
-        const reader = await queue({ from: source, start: 'all', where: 'data.match = true', maxSize: 1, enforce: ['maxSize'] });
+        const reader = await queue({ from: source, start: 'all', where: 'data.match = true', maxSize: 1 });
         await meets(reader, /^full$/);
         assert.deepEqual(await moves(), [500]);
         await (await c.queen.take(reader, ['first'])).complete();
@@ -49,7 +49,7 @@ describe('a reading queue', () => {
         const source = await queue();
         await push(source, ...Array.from({ length: 200 }, (_, i) => [`${i}`, {}, `p${i}`]));
         const leases = await watchLeases(c.instance, source);
-        const reader = await queue({ from: source, start: 'all', maxSize: 2, enforce: ['maxSize'] });
+        const reader = await queue({ from: source, start: 'all', maxSize: 2 });
         let taken = 0;
         await until(async () => (taken += (await drain(c.queen, reader)).length) >= 12, 'twelve copies');
         assert.ok(await leases() <= 200 + 4 * (taken + 2), `${await leases()} leases for ${taken} copies`);
@@ -58,11 +58,11 @@ describe('a reading queue', () => {
     it('is known to be full as soon as a claim does not fit', async () => {
         const source = await queue({ rateLimit: { messages: 3, perSeconds: 3600 } }); // allows no second claim
         await push(source, ...numbered(3));
-        await meets(await queue({ from: source, start: 'all', maxSize: 1, enforce: ['maxSize'] }), /^full$/);
+        await meets(await queue({ from: source, start: 'all', maxSize: 1 }), /^full$/);
     });
 
     it('does not fill a source with a maxSize, which still counts for other groups', async () => {
-        const source = await queue({ maxSize: 5, enforce: ['maxSize'] });
+        const source = await queue({ maxSize: 5 });
         const reader = await queue({ from: source });
         const pushFour = async () => (await c.queen.pushItems(numbered(4).map(() => ({ queue: source, payload: {} })))).status;
         await place(reader, source, 'pause');

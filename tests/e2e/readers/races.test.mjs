@@ -210,7 +210,7 @@ describe('reading queues under races', () => {
 
             it('a reader that has become full takes the messages when it has room', async () => {
                 await race(async () => {
-                    await c.queen.configure(reader, { maxSize: 2, enforce: ['maxSize'] });
+                    await c.queen.configure(reader, { maxSize: 2 });
                     await push(reader, ['x', {}, 'c'], ['y', {}, 'c']);
                 });
                 const first = await c.queen.pop(reader, { batch: 10, partitions: 10, autoAck: true });

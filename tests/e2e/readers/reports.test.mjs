@@ -100,7 +100,7 @@ describe('the reports on reading queues', () => {
     });
 
     it('show a full reader, until its consumers make room', async () => {
-        const [source, reader] = await pair({}, { maxSize: 1, enforce: ['maxSize'] });
+        const [source, reader] = await pair({}, { maxSize: 1 });
         await push(source, ['1'], ['2'], ['3']);
         const found = await behind(source, reader, 'full');
         assert.match(found.explanation, /is 2 messages behind .* maxSize/);
@@ -237,7 +237,7 @@ describe('the reports on reading queues', () => {
     });
 
     it("do not count a reader's lag as filling its source", async () => {
-        const [source, reader] = await pair({ maxSize: 2, enforce: ['maxSize'] });
+        const [source, reader] = await pair({ maxSize: 2 });
         await pause(source, reader);
         await push(source, ['1'], ['2']);
         await drain(c.queen, source);
@@ -249,7 +249,7 @@ describe('the reports on reading queues', () => {
     });
 
     it('still list a full queue that has neither readers nor groups', async () => {
-        const plain = await queue({ maxSize: 2, enforce: ['maxSize'] });
+        const plain = await queue({ maxSize: 2 });
         await push(plain, ['1'], ['2']);
         assert.deepEqual(states(await attention(plain)), ['full']);
     });

@@ -136,7 +136,7 @@ describe('schedules', { concurrency: true }, () => {
         const queue = unique();
         await put(c.queen, queue, 'k');
         await c.queen.configure(queue);
-        await c.queen.configure(queue, { maxSize: 1, enforce: ['maxSize'] });
+        await c.queen.configure(queue, { maxSize: 1 });
         await c.queen.push(queue, ['a']);
         assert.equal((await c.queen.pushItems([{ queue, payload: 1 }])).status, 429);
         await makeDue(c.instance, queue, 0);

@@ -167,7 +167,7 @@ describe('sends to a FIFO queue', () => {
 
     it('refuses a whole batch at maxSize, and keeps no key of it', async () => {
         const queue = await create(c.sqs);
-        await c.queen.configure(queue.name, { maxSize: 2, enforce: ['maxSize'] }, { mode: 'merge' });
+        await c.queen.configure(queue.name, { maxSize: 2 }, { mode: 'merge' });
         await queue.send('a');
         const refused = await c.sqs.call('SendMessageBatch', { QueueUrl: queue.QueueUrl, Entries: ['b', 'c'].map((Id) => ({ Id, ...entry(Id) })) });
         assert.deepEqual([refused.status, refused.code], [503, 'RequestThrottled']);

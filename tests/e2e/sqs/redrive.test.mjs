@@ -179,7 +179,7 @@ describe('redrive', () => {
 
     it('delivers the message while the target is at its maxSize', async () => {
         const queues = await pair(false), { source, target } = queues, id = await queues.spoil();
-        await merge(target, { maxSize: 1, enforce: ['maxSize'] });
+        await merge(target, { maxSize: 1 });
         await c.queen.push(target.name, ['filler']);
         assert.deepEqual(ids(await receive(c.sqs, source)), [id]);
         await (await c.queen.take(target.name, ['filler'])).complete();

@@ -36,6 +36,7 @@ describe('a step of the database\'s clock', () => {
 
     async function filled(partitions) {
         const queue = unique();
+        await queen.configure(queue, { retryDelay: 0 });
         for (const partition of partitions) await queen.push(queue, [partition], partition);
         return queue;
     }

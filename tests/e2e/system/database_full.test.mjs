@@ -98,7 +98,7 @@ describe('a database whose disk this host cannot see', () => {
 
     it('answers 507 after one try when PostgreSQL reports a full disk, and resumes', async () => {
         assert.equal((await queen.get('/health')).json.storage, 'unwatched');
-        await queen.configure('limited', { enforce: ['maxSize'], maxSize: 10 });
+        await queen.configure('limited', { maxSize: 10 });
         await queen.push('q', ['before']);
         await queen.push('limited', ['before']);
         await psql(owner, 'create sequence queen.tries');

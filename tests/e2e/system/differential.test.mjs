@@ -23,7 +23,8 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
         unpatch = await sides.current.patch(entries.flatMap(({ patches = [] }) => patches));
     }
     before(async () => {
-        sides.released = await Side.start((await importRelease(release)).startInstance, { QUEEN_BUILD_DIR: '' });
+        // 1.2.0 applies these options only on request.
+        sides.released = await Side.start((await importRelease(release)).startInstance, { QUEEN_BUILD_DIR: '', QUEEN_DEFAULT_ENFORCE: 'retryDelay,maxSize,priority' });
         sides.current = await Side.start(startInstance, settingsOf(ADMITTED));
         await patchFor(ADMITTED);
     });

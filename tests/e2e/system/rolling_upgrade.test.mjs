@@ -160,7 +160,7 @@ describe('a rolling upgrade', () => {
     it('delivers every push to each group in order, while one host after the other is reloaded', async (t) => {
         await first.pushItems(Array.from({ length: 200 }, (_, n) => ({ queue: 'orders', partition: `idle-${n}`, payload: n })));
         for (const group of ['billing', 'audit']) await drain('orders', group, { batch: 200, partitions: 50 });
-        await first.configure('bounded', { enforce: ['maxSize'], maxSize: 1000000 });
+        await first.configure('bounded', { maxSize: 1000000 });
         const { nginx } = first.instance.pids();
 
         const load = new Load();

@@ -48,7 +48,7 @@ const CALLS = {
     },
     'push-with-a-limit': {
         statement: /log_push_limited/,
-        prepare: (queue) => queen.configure(queue, { dedupWindowSeconds: 0, enforce: ['maxSize'], maxSize: 1 }),
+        prepare: (queue) => queen.configure(queue, { dedupWindowSeconds: 0, maxSize: 1 }),
         send: (queue) => queen.pushItems([{ queue, transactionId: 'a', payload: 1 }]),
         check: (queue) => holds(queue, ['a']),
     },

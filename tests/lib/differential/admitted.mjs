@@ -14,6 +14,9 @@ const DEAD_IN_G = [
     { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'dlq' }], consumerGroup: 'g' },
 ];
 
+/** SQL for the option that the answers about a job queue had. @param {string} profile */
+const enforceOf = (profile) => `case when ${profile} = 'jobs' then jsonb '{"enforce": ["retryDelay", "maxSize", "priority"]}' else '{}' end`;
+
 /** @type {Entry[]} */
 export const ADMITTED = [
     {
@@ -39,5 +42,13 @@ export const ADMITTED = [
             { do: 'pop', queue: 'q', consumerGroup: 'g' },
         ],
         patches: [['dlq_retry_step_v1', /or not queen.dlq_group_will_get_v1/, 'or true or queen.dlq_group_will_get_v1']],
+    },
+    {
+        changelog: 'Remove `enforce`',
+        example: [{ do: 'configure', queue: 'q', options: { profile: 'jobs' } }],
+        patches: [
+            ['configure_v2', /'options', \(/, `'options', ${enforceOf("v_new ->> 'profile'")} || (`],
+            ['queue_get_v1', /'options', \(select json_/, `'options', ${enforceOf('q.profile')} || (select jsonb_`],
+        ],
     },
 ];

@@ -77,7 +77,7 @@ export const FEATURES = {
     },
     retryPauses: {
         share: 0.3,
-        options: (a) => ({ ...retryDelay(a), enforce: ['retryDelay', 'maxSize', 'priority'], ...a.some({ retryMode: a.pick(['later', 'inOrder']), retryBackoff: 3 }, 0.5) }),
+        options: (a) => ({ ...retryDelay(a), ...a.some({ retryMode: a.pick(['later', 'inOrder']), retryBackoff: 3 }, 0.5) }),
         pop: (a) => a.some({ batchRetries: true, batch: 10, partitions: 10 }, 0.2),
         ack: (a) => a.some({ delaySeconds: a.pick([0, 1800]), unstarted: true }, 0.15),
     },
@@ -112,7 +112,7 @@ export const FEATURES = {
         ],
     },
     spread: { share: 0.08, options: (a) => a.some({ spread: 3, leaseScope: 'message' }, 0.5) },
-    maxSize: { share: 0.25, options: (a) => ({ maxSize: a.pick([4, 4, 8]), enforce: ['maxSize'] }) },
+    maxSize: { share: 0.25, options: (a) => ({ maxSize: a.pick([4, 4, 8]) }) },
     limits: { share: 0.2, options: (a) => a.some({ maxConcurrency: 1 + a.below(2), rateLimit: { messages: 2 + a.below(4), perSeconds: 1800 } }, 0.6) },
     pauses: {
         share: 0.12,

@@ -1,6 +1,7 @@
 // Takes chance and timing out of a database, so that equal requests get equal answers from two brokers.
 // It must work on the latest release too.
 import { agingStatements, PURGES } from './clock.mjs';
+import { skipDefaultPause } from './default_pause.mjs';
 import { patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 import { storeSwitch } from './switches.mjs';
@@ -61,6 +62,8 @@ export async function makeSteady(instance) {
     await instance.psql(`create schema steady; ${RISING_ID} ${FIRE} ${pass(await instance.psql(agingStatements('p_time')))}`);
     await patchFunction(instance, 'partition_id_new_v1', /gen_random_uuid[^]*gen_random_uuid/,
         (text) => text.replaceAll('gen_random_uuid', 'steady.rising_id'));
+    // A pause of one second would make the real time matter.
+    await skipDefaultPause(instance);
     // The pause before a retry has a random part.
     await patchFunction(instance, 'job_pause_v1', /random\(\)/, () => '0.5::float8');
     // Autopilot widens batches that take less than this time, so every consumer counts as quick.

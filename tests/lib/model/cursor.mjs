@@ -169,8 +169,7 @@ export class Cursor {
     }
 
     #pause(retriesUsed) {
-        const { enforce, retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
-        if (!enforce.includes('retryDelay')) return 0;
+        const { retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
         const pause = Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax);
         if (pause > retryDelay) this.queue.saw('retry: pause grew');
         return pause / 1000;

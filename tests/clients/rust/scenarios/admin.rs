@@ -10,7 +10,7 @@ async fn a_queue_keeps_its_options_until_it_is_deleted() -> Outcome {
         "priority": 3, "leaseTime": 45, "retryLimit": 7, "retryDelay": 250, "maxSize": 900, "ttl": 800, "deadLetterQueue": true,
         "dlqAfterMaxRetries": true, "delayedProcessing": 2, "windowBuffer": 1, "retentionSeconds": 7200, "completedRetentionSeconds": 600,
         "retentionEnabled": true, "encryptionEnabled": true, "maxWaitTimeSeconds": 500, "minPopWaitTime": 5, "dedupWindowSeconds": 120,
-        "retentionSinkHold": "archive", "retentionSinkHoldMaxSeconds": 3600,
+        "retentionSinkHold": "", "retentionSinkHoldMaxSeconds": 3600,
     });
     let queue = queen.queue("options").namespace("ns").task("tk");
     let typed: QueueOptions = serde_json::from_value(options.clone())?;

@@ -37,11 +37,11 @@ export async function search(criteria) {
     return found;
 }
 
-/* Deep equality, except that objects may have gained members. */
+/* Deep equality, except that objects may have gained members, and lost the option enforce. */
 export function assertKept(now, then, where = 'answer') {
     if (then === null || typeof then !== 'object') return assert.equal(now, then, `${where} was ${then} and is ${now}`);
     if (Array.isArray(then)) assert.equal(now.length, then.length, `length of ${where}`);
-    for (const key of Object.keys(then)) assertKept(now?.[key], then[key], `${where}.${key}`);
+    for (const key of Object.keys(then).filter((name) => name !== 'enforce')) assertKept(now?.[key], then[key], `${where}.${key}`);
 }
 
 export function assertPushed(batch, results) {

@@ -171,8 +171,8 @@ export class Rows {
     }
 
     #pause(retriesUsed) {
-        const { enforce, retryMode, retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
-        return retryMode === 'later' || enforce.includes('retryDelay') ? Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax) / 1000 : 0;
+        const { retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
+        return Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax) / 1000;
     }
 
     /* A job that was claimed after its hash was purged is known by its offset alone. */

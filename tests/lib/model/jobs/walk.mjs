@@ -43,7 +43,7 @@ function someJobOptions(rng, seed) {
     const deadLetterQueue = options.deadLetterQueue || options.maxDeliveries > 0;
     return { ...options, deadLetterQueue, dlqAfterMaxRetries: deadLetterQueue, leaseScope: 'partition', retryMode: 'later', retryScope: 'message',
         leaseTime: rng.pick([0.5, 1.5]) * HOUR, retryDelay: rng.pick([0, 500]) * HOUR, retryBackoff: 3, retryDelayMax: 1500 * HOUR,
-        jobHistory: true, retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 1, 24]) * HOUR, enforce: [...options.enforce, 'maxSize'],
+        jobHistory: true, retryLimit: 1 + rng.below(3), dedupWindowSeconds: rng.pick([1, 1, 24]) * HOUR,
         ...VARIANTS[seed % VARIANTS.length] };
 }
 
