@@ -64,7 +64,7 @@ describe('least privilege', () => {
             return answer.json;
         };
         const group = { consumerGroup: 'g' };
-        await queen.configure('flow', { maxConcurrency: 1, rateLimit: { messages: 2, perSeconds: 3600 } });
+        await queen.configure('flow', { retryDelay: 0, maxConcurrency: 1, rateLimit: { messages: 2, perSeconds: 3600 } });
         await schedules.put(queen, 'flow', 'k');
         await schedules.makeDue(instance, 'flow', 0);
         await schedules.fired(queen, 'flow', 'k', 0);

@@ -17,6 +17,7 @@ export const FORMAT_4 = {
 
     async 'a job queue, whose partitions drain after spread=null'() {
         const { options } = await queen.configure('jobs', { profile: 'jobs' });
+        delete options.enforce;
         await queen.push('jobs', IDS);
         return async () => {
             assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...(options.leaseScope && { jobHistory: false }), ...options });
