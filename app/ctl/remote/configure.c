@@ -123,7 +123,8 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
 {
     static const char *const by_name[][2] = {{"from", "orders,refunds"},
                                              {"where", "'data.total >= 1000'"},
-                                             {"partitionBy", "data.customer"}};
+                                             {"partitionBy", "data.customer"},
+                                             {"retentionSinkHold", "\"\""}};
     static const char *const by_type_or_unit[][2] = {
         {"rate", "100/m"},    {"boolean", "true"},        {"string", "billing"},
         {"seconds", "1m30s"}, {"milliseconds", "1500ms"}, {"integer", "10"}};
