@@ -82,7 +82,8 @@ begin
                                                  case when (c.sizing).alone_upto is null then p_budgets[u.claim] else 1 end) end as expiries,
                case when p_chosen[u.claim] is not null
                     then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, greatest(c.committed + 1, h.base_offset),
-                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]), queen.batch_dies_whole_v1(row(q.*))) end as sizing
+                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]),
+                                               queen.batch_dies_whole_v1(row(q.*)) and not p_auto_ack[u.claim]) end as sizing
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
