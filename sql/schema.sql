@@ -803,7 +803,7 @@ create table queen.outbox (
     deliver_at timestamptz,                               -- NULL = no delay; otherwise the row becomes a timer
     unique_key text,
     undelayed boolean,                                    -- true = it has a unique key or a flow, and was given no time
-    original_held boolean,                                -- the unique job with this id was delivered and not completed at the push
+    original_held boolean,                                -- a consumer held the message with this id at the push
     flow jsonb,                                           -- of outbox_flow_v1
     job_queue boolean,                                    -- true = a missing queue is to be created as a job queue
     primary key (id)
@@ -927,6 +927,7 @@ create table queen.log_timers (
     written_by xid8 default pg_current_xact_id(),  -- who made it or last moved it up (functions/bookmarks/README.md)
     is_job boolean,                                -- true = it was made for a job queue
     owner text,                                    -- who may replace it with the role write-only (app/worker/timers/timer_owner.h)
+    postpones boolean,                             -- true = a push that postpones a delivered message (functions/timers/README.md)
     primary key (queue, timer_key)
 );
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
@@ -998,6 +999,8 @@ create table queen.push_receipts (
     kept_until timestamptz not null,
     undelayed_hash bytea,   -- the id's hash, if push_unique was given no time
     partition_hash bigint,  -- by which an erase finds the row (partition_hash_v1); NULL = 1.0.0 or an earlier release wrote it
+    hash bytea,             -- the id's hash, by which queen.push finds the message
+    postponed boolean,      -- true = the push was a postponement
     primary key (queue_id, digest)
 );
 create index push_receipts_expiry on push_receipts (kept_until);
@@ -1741,7 +1744,8 @@ create type queen.timer_push as (
     blob bytea,
     may_postpone boolean,  -- a lease on the first message can make this a postponement
     undelayed boolean,
-    flow jsonb             -- as in a push; NULL = none
+    flow jsonb,            -- as in a push; NULL = none
+    original_held boolean  -- as in outbox
 );
 
 -- A place in the order in which timers fire. Positions compare in that order.

@@ -61,10 +61,10 @@ PG_STATEMENT(move_statement, "outbox_store",
 
 PG_STATEMENT(delay_statement, "outbox_delay",
              "select " STORE_COLUMNS
-             ", wait_ms, postponed, dropped from queen.outbox_delay_v2(" STORE_PROBE_ARGS
+             ", wait_ms, postponed from queen.outbox_delay_v2(" STORE_PROBE_ARGS
              ", p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
              STORE_TYPES, STORE_FRAMES_TYPES, PG_INT8_ARRAY);
-enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT, DELAY_POSTPONED, DELAY_DROPPED };
+enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT, DELAY_POSTPONED };
 
 static uint64_t outbox_mark(const struct spool_record *record)
 {
@@ -221,11 +221,6 @@ static uint64_t delay_done(struct pg_job *job, const struct pg_outcome *outcome)
             LOGGER_EVENT(LOGGER_WARN, "outbox",
                          "a delivered transaction_id is stored again as a postponement; the queue "
                          "option postponeByPush=false makes it a duplicate",
-                         {"queue", probe->queue});
-        if (pg_get_bool(r, row, DELAY_DROPPED))
-            LOGGER_EVENT(LOGGER_WARN, "outbox",
-                         "a repeat of a delayed message that a lease holds is dropped as a "
-                         "duplicate; to postpone the message, ack it as retry with delaySeconds",
                          {"queue", probe->queue});
     }
     if (PQntuples(r) > 0)

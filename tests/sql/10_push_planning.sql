@@ -9,7 +9,7 @@ begin;
 set local track_functions = 'all';
 select pg_temp.push('jobs', queen.job_partition_name_v1(), '{b}'), pg_temp.push('ordered', 'p', '{b}'), pg_temp.push('ordered', 'p', '{a}'),
        pg_temp.push('ordered', 'new', '{a}'), queen.queue_room_take_v1('{jobs}', '{1}', '{0}', '{}', '{}'), queen.push('ordered', 'p', '1'::json),
-       queen.push_receipts_add_v1('{ordered}', array[pg_temp.hash('a')], array[gen_random_uuid()], p_undelayed_hashes => null, p_partitions => null) \g /dev/null
+       queen.push_receipts_add_v1('{ordered}', array[pg_temp.hash('a')], array[gen_random_uuid()], p_undelayed_hashes => null, p_partitions => null, p_hashes => null, p_postponed => null) \g /dev/null
 select pg_temp.pid('ordered') as id \gset
 select count(*) from queen.log_partition_v1(:'id') as p,
     queen.log_allocate_v1(array[p.id], '{1}', pg_temp.hashes('{c}'), '{c}', null, '{0}', array[p.last_offset], array[p.last_created_at], '{-infinity}', 10) \g /dev/null

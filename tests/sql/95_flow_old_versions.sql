@@ -69,7 +69,7 @@ from totals e, totals l where e.stage = 'early' and l.stage <> 'early';
 select pg_temp.do('b', 'begin'), pg_temp.on('b', $$
     select queen.log_timers_push_v1(array[(
         'q', 'slow', 'Default', now(), 'slow', queen.uuid_v7_v1(), pg_temp.hash('slow'),
-        'x,', false, true, '{"key": "late1", "concurrency": 1}')::queen.timer_push])::text$$) \g /dev/null
+        'x,', false, true, '{"key": "late1", "concurrency": 1}', false)::queen.timer_push])::text$$) \g /dev/null
 select pg_temp.add('q', 'late', 1, 2, '{"concurrency": 1}'), pg_temp.start('q') \g /dev/null
 select pg_temp.do('b', 'commit'), pg_temp.complete('q', 4) \g /dev/null
 select pg_temp.round() \g /dev/null

@@ -44,6 +44,8 @@ begin
         delivered_at = excluded.delivered_at,
         kept_until = excluded.kept_until,
         undelayed_hash = null,
+        hash = null,
+        postponed = null,
         partition_hash = excluded.partition_hash;
 end
 $$;

@@ -104,17 +104,15 @@ begin
 
         -- 3. Note whether a consumer holds the original now. One that postpones its job may ack
         --    before the keeper reads this row.
-        if p_transaction_id <> ''
-            and v_partition = 'Default'
-            and c_deliver_at > statement_timestamp()
-        then
+        if p_transaction_id <> '' and c_deliver_at > statement_timestamp() then
             select *
             into v_receipt
             from queen.push_receipts receipt
             where receipt.queue_id = v_queue_id and receipt.digest = v_digest;
             v_held := queen.push_fired_is_held_v1(
-                v_queue_id, v_queue, v_partition, v_receipt.undelayed_hash, v_receipt.delivered_at,
-                p_undelayed => true);
+                v_queue_id, v_queue, v_partition,
+                coalesce(v_receipt.hash, v_receipt.undelayed_hash), v_receipt.delivered_at,
+                p_undelayed => v_receipt.undelayed_hash is not null);
         end if;
     end if;
 

@@ -8,12 +8,10 @@
 -- Returns:    the rows of log_push_multi_v1, each with the number of its postponements; none if no
 --             row was moved
 --             wait_ms  until the first timer is due
---             dropped  in its queue, a duplicate may have been meant to postpone a delayed message
 -- Algorithm:  one batch has the first row of each transaction id, and so takes all their locks.
 --             Repeats follow in further batches. A held job keeps its time, which is its turn.
--- Tables:     outbox (delete), those of push_receipt_v1, push_fired_is_held_v1,
---             outbox_timers_push_v1, log_push_multi_v1, push_repeats_settle_v1 and
---             job_keys_merge_v1
+-- Tables:     outbox (delete), those of outbox_timers_push_v1, log_push_multi_v1,
+--             push_repeats_settle_v1 and job_keys_merge_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
 --             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
 create or replace function queen.outbox_delay_v2(
@@ -50,8 +48,7 @@ returns table (
     unknown_at timestamptz,
     behind boolean,
     wait_ms bigint,
-    postponed int,
-    dropped boolean
+    postponed int
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -59,26 +56,6 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
-    -- the queues in which a row repeats a fired delayed message that a consumer holds
-    c_dropped_in constant text[] := array(
-        select distinct entry.queue
-        from unnest(p_ids, p_timer_hashes) as given (id, hash)
-        cross join lateral (
-            select *
-            from queen.outbox
-            where outbox.id = given.id and outbox.deliver_at > outbox.pushed_at
-            limit 1
-        ) as entry
-        cross join lateral queen.push_receipt_v1(
-            entry.queue, queen.push_digest_v1(entry.partition, entry.transaction_id),
-            now()) as receipt
-        where case
-                  when receipt.in_window and receipt.undelayed_hash is null
-                      then queen.push_fired_is_held_v1(
-                          receipt.queue_id, entry.queue, entry.partition, given.hash,
-                          receipt.fired_at)
-              end
-    );
     v_rows record;
     v_batch record;
     v_first timestamptz;
@@ -127,7 +104,7 @@ begin
                     convert_to(entry.transaction_id, 'UTF8'), entry.message_id, given.hash,
                     given.blob,
                     false, -- may_postpone
-                    entry.undelayed, entry.flow)::queen.timer_push as push
+                    entry.undelayed, entry.flow, entry.original_held)::queen.timer_push as push
             from unnest(p_ids, p_timer_hashes, p_timer_blobs) as given (id, hash, blob)
             cross join lateral (
                 select * from queen.outbox where outbox.id = given.id limit 1
@@ -172,8 +149,7 @@ begin
             v_rows.ahead, v_rows.held) as settled
         where settled.postponers <> '{}';
         return query
-        select v_probe.*, v_wait_ms, v_postponed,
-               p_queues[v_probe.ordinal] = any (c_dropped_in) as dropped;
+        select v_probe.*, v_wait_ms, v_postponed;
     end loop;
 
     -- 6. Claim the unique keys. A job is dropped if another waits under its key.

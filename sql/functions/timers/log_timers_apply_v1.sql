@@ -88,7 +88,7 @@ begin
         v_flow := nullif(p_flows -> (ordinal - 1), 'null');
         v_op := (p_queues[ordinal], p_keys[ordinal], p_partitions[ordinal], deliver_at, p_txns[ordinal],
                  p_message_ids[ordinal], p_hashes[ordinal], p_blobs[ordinal], true,
-                 nullif(v_flow is not null and v_delay_us = 0, false), v_flow)::queen.timer_push;
+                 nullif(v_flow is not null and v_delay_us = 0, false), v_flow, false)::queen.timer_push;
         if v_name <> 'push' then
             perform from queen.outbox o
             where o.queue = v_op.queue collate "C" and o.transaction_id = v_op.key collate "C"

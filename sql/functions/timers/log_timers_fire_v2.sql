@@ -53,6 +53,8 @@ declare
     v_digests bytea[];
     v_message_ids uuid[];
     v_undelayed bytea[];
+    v_receipt_hashes bytea[];
+    v_postponed boolean[];
     v_flows jsonb; -- by {queue,partition}: the ids of the segment's messages, with null for one without a flow
     v_ids jsonb;
     v_reopening queen.log_timers[];
@@ -78,7 +80,7 @@ begin
                       queen.spread_partition_v1(t.queue, t.partition, t.hash, t.is_job)
                           as partition,
                       t.deliver_at, t.updated_at, t.hash, t.blob, t.message_id,
-                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow,
+                      t.push_digest as digest, case when t.undelayed then t.hash end as undelayed_hash, t.in_flow, t.postpones,
                       t.reopens is true as reopens, case when t.reopens then t end as timer
         ), segments as (
             select k.queue, k.partition, count(*)::int as count,
@@ -94,7 +96,7 @@ begin
         )
         select s.*, r.*
         into v_queues, v_partitions, v_counts, v_hashes, v_blobs, v_flows,
-             v_receipt_queues, v_receipt_partitions, v_digests, v_message_ids, v_undelayed, v_reopening
+             v_receipt_queues, v_receipt_partitions, v_digests, v_message_ids, v_undelayed, v_receipt_hashes, v_postponed, v_reopening
         from (select array_agg(queue), array_agg(partition), array_agg(count), array_agg(hashes), array_agg(blob),
                      jsonb_object_agg(array[g.queue, g.partition]::text, array(
                          select case when k.in_flow then k.message_id end from taken k
@@ -102,7 +104,7 @@ begin
                          order by k.deliver_at, k.updated_at, k.message_id, k.timer_key)) filter (where g.has_flows)
               from segments g) as s,
              (select array_agg(queue), array_agg(partition), array_agg(digest), array_agg(message_id), array_agg(undelayed_hash),
-                     array_agg(timer) filter (where reopens)
+                     array_agg(hash), array_agg(postpones), array_agg(timer) filter (where reopens)
               from taken where digest is not null) as r;
         v_next := (queen.timers_next_v1(null, v_first, v_until)).visible_at;
         perform set_config('queen.timers_turn', case when v_next <= v_now then '<' || v_below else '' end, false);
@@ -129,7 +131,8 @@ begin
         v_flows_at := least(v_flows_at, v_now + queen.flows_interval_v1());
     end if;
     if v_digests is not null then
-        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed, v_receipt_partitions);
+        perform queen.push_receipts_add_v1(v_receipt_queues, v_digests, v_message_ids, v_undelayed, v_receipt_partitions,
+                                           v_receipt_hashes, v_postponed);
     end if;
     if v_next <= v_now then
         v_prompt := v_next;

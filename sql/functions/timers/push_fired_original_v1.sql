@@ -2,7 +2,7 @@
 --
 -- Algorithm:  an earlier try of the same push always counts. A postponement (README.md) is no
 --             repeat.
---             An undelayed message is left to the caller's probe.
+--             A message that its producer has not delayed is left to the caller's probe.
 -- Tables:     those of push_receipt_v1 and push_fired_is_held_v1
 -- Locks:      the caller holds the timer that has the push's key
 create or replace function queen.push_fired_original_v1(p_push queen.timer_push, p_now timestamptz)
@@ -16,7 +16,7 @@ as $$
         p_now) as r
     where case
               when r.message_id = p_push.message_id then true
-              when r.in_window is not true or r.undelayed_hash is not null then false
+              when r.in_window is not true or not r.by_producer or p_push.original_held then false
               when p_push.may_postpone and p_push.deliver_at > now()
                   then not queen.push_fired_is_held_v1(
                       r.queue_id, p_push.queue, p_push.partition, p_push.hash, r.fired_at)

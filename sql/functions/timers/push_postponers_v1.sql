@@ -2,7 +2,7 @@
 -- id again (README.md).
 --
 -- Parameters: p_offset  NULL = the message is gone
---             p_fired   the message was itself a delayed push
+--             p_fired   its producer had delayed the message
 --             p_unfinished  leaves out the groups that have completed it
 -- Returns:    never NULL; empty if the queue's postponeByPush is false
 -- Tables:     queues, log_partitions, log_jobs, log_dlq, those of log_cursors_v1 (read)

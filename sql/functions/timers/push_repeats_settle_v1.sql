@@ -5,13 +5,12 @@
 --             p_probes  its rows for the probes with duplicates
 --             p_overdue  messages whose time was in the future at their push, and may have come
 --                 since
---             p_held     messages whose undelayed original was delivered and not completed at their
---                 push
+--             p_held     messages whose original a consumer held at their push (outbox_add_v1)
 -- Returns:    a row for each such timer: its segment and item, and the place of the message that it
 --             repeats.
---             fired: that message had a delay. postponers: as of push_postponers_v1; none = it was
---             deleted.
--- Tables:     log_timers (delete), those of flow_jobs_retract_v1,
+--             fired: only a live lease on that message makes a postponement.
+--             postponers: as of push_postponers_v1; none = the timer was deleted.
+-- Tables:     log_timers (update, delete), those of flow_jobs_retract_v1,
 --             push_receipt_v1, push_fired_offset_v1 and push_postponers_v1
 -- Locks:      the caller holds the timers
 create or replace function queen.push_repeats_settle_v1(
@@ -42,12 +41,11 @@ begin
         select m.ordinal,
                m.dup_index[w.item + 1] as item,
                t.message_id, m.partition_id, o.off, t.place,
-               r.fired_at is not null and r.undelayed_hash is null as fired,
+               o.fired,
                case
                    when t.deliver_at > now() or t.message_id in (select unnest(p_overdue))
                        then queen.push_postponers_v1(
-                           m.partition_id, o.off,
-                           r.fired_at is not null and r.undelayed_hash is null,
+                           m.partition_id, o.off, o.fired,
                            r.undelayed_hash is not null and t.message_id <> all (p_held))
                    else '{}'
                end as postponers
@@ -74,11 +72,16 @@ begin
             on r.in_window
         cross join lateral (
             select coalesce(
-                queen.push_fired_offset_v1(m.partition_id, t.hash, r.fired_at),
-                m.dup_offset[w.item + 1])
+                       queen.push_fired_offset_v1(m.partition_id, t.hash, r.fired_at),
+                       m.dup_offset[w.item + 1]),
+                   r.by_producer is true and t.message_id <> all (p_held)
             offset 0
-        ) as o (off)
+        ) as o (off, fired)
         where w.created_at = now()
+    ), kept as (
+        update queen.log_timers t
+        set postpones = true
+        where t.ctid = any (array(select r.place from repeats r where r.postponers <> '{}'))
     ), dropped as (
         delete from queen.log_timers t
         where t.ctid = any (array(select r.place from repeats r where r.postponers = '{}'))

@@ -72,6 +72,7 @@ const WAYS = {
     },
 };
 const ALL = Object.keys(WAYS);
+const WHILE_HELD = ['push', 'queen.push']; // a transaction must also ack
 
 /* The ways on which a repeat of x is stored. Each repeat is cancelled again. */
 async function waysThatStore(queue, when = LATER) {
@@ -90,14 +91,14 @@ const nack = async (queue) => (await take(queue)).ack([['x', 'failed']], LATER);
 // What has become of x, and the ways that store a repeat if x had no delay, and if it had one.
 const STATES = [
     ['was not delivered', () => {}, [], []],
-    ['is leased', take, ALL, ['push']],
+    ['is leased', take, ALL, WHILE_HELD],
     ['is completed', async (queue) => (await take(queue)).complete(), ALL, []],
     ['is a dead letter', async (queue) => (await take(queue)).ack([['x', 'dlq']]), ALL, []],
     ['has an expired lease', (queue) => take(queue).then(() => expire(queue)), ALL, []],
     ['waits for a retry', nack, [], []],
     ['is due for a retry', async (queue) => (await take(queue)).ack([['x', 'retry']], { delaySeconds: 0 }), [], []],
-    ['is leased for a retry', async (queue) => (await take(queue)).ack([['x', 'retry']], { delaySeconds: 0 }).then(() => take(queue)), ALL, ['push']],
-    ['waits for a retry in one group, and is leased in another', (queue) => nack(queue).then(() => take(queue, B)), ALL, ['push']],
+    ['is leased for a retry', async (queue) => (await take(queue)).ack([['x', 'retry']], { delaySeconds: 0 }).then(() => take(queue)), ALL, WHILE_HELD],
+    ['waits for a retry in one group, and is leased in another', (queue) => nack(queue).then(() => take(queue, B)), ALL, WHILE_HELD],
 ];
 
 describe('repeats of a transactionId', () => {
@@ -129,6 +130,19 @@ describe('repeats of a transactionId', () => {
                     await c.queen.nothing(queue, A);
                 }
             });
+
+            for (const [name, send] of Object.entries(WAYS)) {
+                it(`its consumer acks and then postpones by ${name} comes again three times`, async () => {
+                    const queue = await queueWith(options);
+                    for (let i = 0; i < 3; i++) {
+                        await (await take(queue)).complete();
+                        assert.equal(await send(queue, LATER), true, `postponement ${i + 1}`);
+                        await fire(queue);
+                        assert.deepEqual(await waysThatStore(queue), [], 'before the delivery');
+                    }
+                    await take(queue);
+                });
+            }
 
             it('its consumer postpones comes once each time', async () => {
                 const queue = await queueWith(options), later = pushOf(queue, LATER);
@@ -270,14 +284,24 @@ describe('repeats of a transactionId', () => {
             assert.equal(await timerCount(c.instance, queue), 0, 'a repeat after the ack');
         });
 
-        it('from queen.push is logged if it is dropped while a lease holds the delayed original', async () => {
-            const [done, held] = await Promise.all([0, 1].map(() => queueWith({ profile: 'jobs' }, LATER)));
-            await (await take(done)).complete();
-            await take(held);
-            for (const queue of [done, held]) assert.equal(await WAYS['queen.push'](queue, LATER), false);
-            const warns = (queue) => [c, far].some(({ instance }) => new RegExp(`dropped as a duplicate.*${queue}`).test(instance.log('keeper')));
-            await until(() => warns(held), 'a keeper warns');
-            assert.equal(warns(done), false);
+        it('of a delayed message from queen.push is kept if the ack comes before a keeper reads it', async (t) => {
+            const maintenance = (enabled) => c.queen.post('/api/v1/system/maintenance', { enabled });
+            t.after(() => maintenance(false));
+            for (const [options, partition] of [[{ profile: 'jobs' }, 'Default'], [{}, 'p']]) {
+                const queue = unique();
+                await c.queen.configure(queue, options);
+                await c.queen.pushItems([item(queue, { ...LATER, partition })]);
+                for (let i = 0; i < 2; i++) {
+                    await fire(queue);
+                    const batch = await take(queue);
+                    await maintenance(true);
+                    await c.instance.psql(`select queen.push('${queue}', '${partition}', '1', 'x', ${HOUR})`);
+                    await batch.complete();
+                    await maintenance(false);
+                    await drained();
+                    assert.equal(await timerCount(c.instance, queue), 1);
+                }
+            }
         });
 
         it('is told apart from the duplicates and new ids of its request, with one warning', async () => {
