@@ -1022,8 +1022,8 @@ paths:
 
         - With status 200, the `error` of a rollback starts with `QTXN transaction rolled back:`, or with `QDUP` for a duplicate, and then explains it.
         - An ack uses its own `leaseId`, which must be live. Without one, it uses the partition's live lease if `requiredLeases` or another ack names it.
-        - Stop at a batch's first failure, and leave out the later acks and their results. A completed ack after a nack in its partition commits, but its message comes again.
-          Its result then has `"redelivers":true`, and the transaction gets a warning.
+        - Behind a message that becomes a dead letter or is dropped, the other acks count too. They stop at a message that will be retried, or that has no ack and no `completed` after it.
+        - A `completed` behind a message that will be retried rolls the transaction back with `ack_rejected`. A transaction of acks alone commits, and that result has `"redelivers":true`.
         - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
           The exception is a batch such as `a a`, where a repeat is taken for the second message's step.
         - The steps and plain acks of one batch may arrive in any order. A message's step still commits, once, after a later message was acked or dead-lettered.

@@ -108,20 +108,6 @@ static void note_acks(struct transaction *t, struct json_iter *it)
     WORKER_COUNT(w, ack_items, t->request.ack_count);
 }
 
-static void warn_of_redelivery(const struct transaction *t)
-{
-    for (size_t i = 0; i < t->request.entry_count; i++) {
-        if (t->request.entries[i].push != NULL || !t->request.entries[i].ack->redelivers)
-            continue;
-        request_warn(t->r,
-                     "operation %zu completes a message after a nack in its partition, so it is "
-                     "delivered again although this transaction has committed. Stop at the first "
-                     "failure, and leave out the later acks and their results",
-                     i);
-        return;
-    }
-}
-
 static bool push_is_repeat(const struct push_item *push)
 {
     return push->leader != NULL || push->status == PUSH_DUPLICATE;
@@ -262,7 +248,6 @@ static void answer_committed(struct transaction *t, struct committed *c)
     struct buf body = {0};
     t->result.committed = true;
     note_acks(t, &c->acks);
-    warn_of_redelivery(t);
     note_positions(t);
     WORKER_COUNT(t->w, kv_operations, req->kv.count);
     WORKER_COUNT(t->w, timer_operations, timer_riders(req));

@@ -7,8 +7,7 @@
 --             p_errors   the error texts of the nacks, by token; under "", the one for a nack without its own.
 --                        "delays" has their delaySeconds in the same way, and "unstarted" has true for those with that field.
 --                        "offsets" has those of the items (ack_given_v1).
---             p_of_transaction  a repeat ignores released_start. That could turn an item into a
---                        no-op, and a transaction refuses a repeat that has one.
+--             p_of_transaction  the acks behind a message that leaves count too. The caller applies "behind" (ack_behind_v1).
 -- Returns:    {"ok":false,"gaps"}: nothing has changed; restore these (log_restore_read_v1) and call again.
 --             {"ok":false,"error"} or {"ok":true,"leaseReleased","dlq","off","acked","repeat",
 --             "noopHashes","staleHashes","unresolvedHashes","dlqHashes"[,"dropped"][,"conflated"][,"doubted"]
@@ -56,6 +55,7 @@ declare
     v_names bytea[];
     v_unclear text[];
     v_later jsonb;
+    v_behind jsonb;
     v_unheld record;
     v_new bigint;
     v_lists jsonb;
@@ -137,6 +137,13 @@ begin
 
     if v_repeat then
         v_lists := v_lists || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, v_row.released_upto);
+        if p_of_transaction and v_row.released_signal = 'dlq' then -- with those of ack_behind_v1
+            v_dead := to_jsonb(array(
+                select encode(item.key, 'hex') from unnest(c_keys, p_statuses, v_offsets) as item (key, status, off)
+                where item.off <= v_row.released_upto
+                  and (item.status = 'dlq'
+                       or item.status = 'failed' and (v_queue.dead_letter_queue or v_queue.dlq_after_max_retries))));
+        end if;
         v_result := queen.ack_repeat_v1(v_row, p_worker, v_cursor, v_signal, v_off, v_max_ok, v_lists, v_dead);
         return case when c_given is null then v_result else queen.ack_letters_named_v1(v_result, c_keys, p_statuses, v_offsets) end;
     end if;
@@ -193,10 +200,18 @@ begin
         end if;
     else
         v_result := queen.ack_in_order_v2(v_row, v_queue, p_worker, v_names, p_errors, v_cursor, v_new, (v_signal, v_off, v_dead, v_named), v_now, v_result);
+        if p_of_transaction and (v_result -> 'dlq' = 'true' or v_result ? 'dropped') and not v_row.lease_conflated then
+            v_behind := queen.ack_behind_v1(v_row, v_queue, v_off, c_keys, p_statuses, v_offsets, v_names, v_now);
+        end if;
+    end if;
+    if v_behind is not null then
+        v_result := v_result || jsonb_build_object(
+            'behind', v_behind,
+            'dlqHashes', (v_result -> 'dlqHashes') || jsonb_path_query_array(v_behind, '$.letters[*].hash'));
     end if;
     if v_unclear is not null and v_signal is not null then
         perform queen.ack_deliver_singly_v1(v_row);
     end if;
-    return v_result || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, (v_result ->> 'off')::bigint);
+    return v_result || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, coalesce(v_behind ->> 'upto', v_result ->> 'off')::bigint);
 end
 $$;

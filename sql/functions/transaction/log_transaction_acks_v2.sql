@@ -16,7 +16,7 @@
 --             A request that names leases may ack a cursor that none of them holds only for settled
 --             messages (of an autoAck pop), and only if it has lost no lease.
 --             Recognised batches go through log_ack_multi_v1 at once, the rest through
---             log_ack_by_hash_v1 one by one; log_dlq_head_v1 files what that hands over.
+--             log_ack_by_hash_v1 one by one; transaction_head_v2 files what that hands over.
 --             Jobs go through job_transaction_acks_v2.
 -- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed,
 --             log_passed_ranges, queues, log_partitions, log_txns, log_segments (read)
@@ -119,7 +119,9 @@ begin
             v_gaps := v_gaps || (v_answer -> 'gaps' -> 0);
             continue;
         end if;
-        v_passes := v_passes or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1;
+        v_passes := v_passes
+            or (v_answer ->> 'off')::bigint > (v_cursors[i]).committed + 1
+            or v_answer ? 'behind';
         v_released[i] := v_answer -> 'leaseReleased' = 'true' or v_answer -> 'dlq' = 'true';
         v_dead[i] := v_answer -> 'dlqHashes';
         if v_answer ?| '{redeliveredHashes,warning,misplaced}' then
@@ -134,7 +136,7 @@ begin
                 || queen.transaction_letters_v2(
                     i, v_ack.partition_id, v_ack.consumer_group, v_ack.worker,
                     v_answer -> 'letters', p_snapshots);
-        elsif v_answer -> 'dlq' = 'true' then
+        elsif v_answer -> 'dlq' = 'true' or v_answer ? 'behind' then
             v_missing := v_missing || queen.transaction_head_v2(v_ack, v_answer, p_snapshots);
         end if;
     end loop;

@@ -54,6 +54,10 @@ begin
     then
         perform queen.transaction_ack_refuse_v1(p_ack.place, 'invalid');
     end if;
+    if v_answer ? 'redeliveredHashes' and not p_only_acks then -- its result would be stored twice
+        perform queen.transaction_ack_refuse_v1(
+            p_ack.place, 'redelivered', v_answer -> 'redeliveredHashes' -> 0);
+    end if;
     return v_answer;
 end
 $$;

@@ -30,10 +30,11 @@ for (const [route, send] of Object.entries(ROUTES)) {
             ['a dropped message', 'failed', { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false }, ['c']],
             ['a retry that stays in order under retryMode later', 'retry', { retryMode: 'later' }, ['b', 'c']],
         ]) {
-            it(`marks the completion after ${name}`, async () => {
+            it(`marks a completion that comes again after ${name}`, async () => {
                 const { queue, batch } = await delivered(options);
-                assert.deepEqual(flags(await send(acksOf(batch, ['completed', status, 'completed']))), ['no field', 'no field', true]);
-                await c.queen.take(queue, again, { batch: 3 });
+                const settles = route === 'transaction' && !again.includes('b');
+                assert.deepEqual(flags(await send(acksOf(batch, ['completed', status, 'completed']))), ['no field', 'no field', settles ? 'no field' : true]);
+                await (settles ? c.queen.nothing(queue) : c.queen.take(queue, again, { batch: 3 }));
             });
         }
 
@@ -58,17 +59,5 @@ describe('a completion that comes again', () => {
         const acks = acksOf(batch, ['completed', 'failed', 'completed']);
         await ROUTES['batch ack'](acks);
         assert.deepEqual(flags(await ROUTES['batch ack'](acks)), ['no field', 'no field', true]);
-    });
-
-    it('commits with its result, and the transaction gets a warning', async () => {
-        for (const [statuses, warning] of [[['completed', 'failed', 'completed'], /^operation 2 .*delivered again.*Stop at the first failure/],
-            [['completed', 'completed', 'failed'], /^$/]]) {
-            const { batch } = await delivered(), out = unique();
-            const answer = await c.queen.post('/api/v1/transaction', { operations: [
-                ...acksOf(batch, statuses).map((ack) => ({ type: 'ack', ...ack })), { type: 'push', queue: out, transactionId: 'result', payload: 1 }] });
-            assert.equal(answer.json.success, true, answer.text);
-            assert.match(answer.headers['queen-warning'] ?? '', warning);
-            await c.queen.take(out, ['result']);
-        }
     });
 });

@@ -10,7 +10,7 @@ export class Unspecified extends Error {}
 const refused = (error) => ({ success: false, error, leaseReleased: false, dlq: false, noop: false });
 
 /* lease: the one that the ack names, or null. Returns one result for each mark. */
-export function ack(cursor, lease, marks) {
+export function ack(cursor, lease, marks, { inTransaction = false } = {}) {
     if (lease && lease !== cursor.liveLease) return lateAck(cursor, lease, marks);
     const { log, next, batch, released, liveLease } = cursor;
     const view = { log, next, batch, retries: cursor.failures.count, withLease: lease !== null,
@@ -25,6 +25,7 @@ export function ack(cursor, lease, marks) {
     cursor.completeBefore(plan.next);
     const isNoAttempt = batch && plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
     if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
+    const { failures } = cursor;
     const dlq = nackActs && cursor.nack(plan.nack.offset, plan.nack.status);
     if (dlq) cursor.released = { ...cursor.released, end: Math.max(view.deliveredEnd, cursor.next) };
     if (liveLease) {
@@ -32,9 +33,31 @@ export function ack(cursor, lease, marks) {
         addPassed(cursor, batch, next, dropped ? plan.nack.offset : plan.next, marks);
         if (dlq) addPassed(cursor, batch, plan.next, plan.nack.offset, []);
     }
+    const dead = dlq ? [plan.nack.offset] : [];
+    if (inTransaction && nackActs && cursor.next > plan.nack.offset) dead.push(...settleBehind(cursor, plan, failures, liveLease && batch));
     const leaseReleased = nackActs || (batch !== null && cursor.batch === null);
-    if (leaseReleased) cursor.released = { ...cursor.released, lease, view, plan, dlq };
-    return results(plan, leaseReleased, dlq, cursor.next);
+    if (leaseReleased) cursor.released = { ...cursor.released, lease, view, plan, dead };
+    return results(plan, leaseReleased, dead, cursor.next);
+}
+
+/* A transaction goes on behind a message that has left. batch: null unless its lease is live. Returns the offsets of the dead letters. */
+function settleBehind(cursor, { marks }, failures, batch) {
+    const { queue, next: from } = cursor;
+    const { retryLimit, retryScope, deadLetterQueue } = queue.options;
+    const statusAt = (place) => ['dlq', 'failed', 'retry', 'completed'].find((one) => marks.some(({ offset, status }) => offset === place && status === one));
+    const hasRetries = (offset) => (retryScope === 'message' && offset !== failures.offset ? 0 : failures.count) < retryLimit;
+    const offsets = marks.map(({ offset }) => offset).filter((offset) => offset >= from);
+    const stop = Math.min(...offsets.filter((offset) => statusAt(offset) === 'retry' || (statusAt(offset) === 'failed' && hasRetries(offset))));
+    const isPassed = (place) => batch && offsets.some((offset) => offset > place && offset < stop && statusAt(offset) === 'completed');
+    const dead = [];
+    for (; cursor.next < stop && (statusAt(cursor.next) || isPassed(cursor.next)); cursor.next++) {
+        queue.saw('transaction: settled behind a dead letter');
+        if (statusAt(cursor.next) === 'dlq' || (statusAt(cursor.next) === 'failed' && deadLetterQueue)) dead.push(cursor.next);
+    }
+    for (const offset of dead) queue.deadLetters.add(cursor, offset);
+    if (batch) addPassed(cursor, batch, from, cursor.next, marks);
+    cursor.released = { ...cursor.released, next: cursor.next };
+    return dead;
 }
 
 /* In a batch that a nack has ended, an ack without a lease id passes only the messages that it names. */
@@ -91,7 +114,7 @@ function lateAck({ queue, log, released }, lease, marks) {
         const plan = resolve(released.view, marks);
         if (plan.next === released.plan.next && isDeepStrictEqual(plan.nack, released.plan.nack)) {
             queue.saw('ack: repeat of a release');
-            return results(plan, true, released.dlq, released.next);
+            return results(plan, true, released.dead, released.next);
         }
         if (plan.nack && plan.nack.offset === released.plan.nack?.offset) throw new Unspecified('another nack of the same message');
         if (plan.marks.some(({ id, settled }) => settled && log.copies(id, released.view.next, released.end).length > 0)) {
@@ -111,12 +134,12 @@ function requireRemembered({ log, batch, withLease }, marks, live) {
 }
 
 /* next: the first offset that the ack has left open. */
-function results({ marks, nack }, leaseReleased, dlq, next) {
+function results({ marks }, leaseReleased, dead, next) {
     return marks.map(({ status, offset, settled = false }) => {
         if (offset === undefined && !settled) return refused(ERROR_UNRESOLVABLE);
         if (settled && status !== 'completed') return refused(ERROR_COMMITTED);
         const redelivers = status === 'completed' && offset >= next;
-        return { success: true, error: null, leaseReleased, dlq: dlq && offset === nack.offset, noop: settled, redelivers };
+        return { success: true, error: null, leaseReleased, dlq: dead.includes(offset), noop: settled, redelivers };
     });
 }
 

@@ -108,13 +108,14 @@ function applyAcks(queue, named, sent, onlyAcks, allResults) {
         const { batch, next } = cursor;
         const repeats = lease && lease !== cursor.liveLease;
         if (repeats) queue.saw('transaction: repeat that only acks');
-        const results = ack(cursor, lease, marks);
+        const results = ack(cursor, lease, marks, { inTransaction: true });
         allResults.push(...results);
         if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
         if (results.some(({ error }) => error === ERROR_LEASE)) return 'other acks under a released lease';
         const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);
         if ((lease || doubted) && results.some(({ success, noop }) => !success || (noop && (repeats || !onlyAcks)))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
+        if (!onlyAcks && results.some(({ redelivers }) => redelivers)) return 'result of a message that comes again';
     }
     return null;
 }
