@@ -874,19 +874,8 @@ paths:
 
         **An id can occur twice** in a partition when deduplication is off or its window has passed. An `offset` then selects the message, if that has the id.
         Without one, each mention means the lowest open message with that id.
-        If the id is already settled in the batch, the ack may be a repeat, so it counts only if it skips no message:
-
-        | Batch | Acks | Result |
-        |---|---|---|
-        | `a b a` | `a`, `b`, `a` | The batch is complete. |
-        | `a b a` | `a`, `a` | The second ack is a `noop`; `b a` stay open. |
-        | `a a` | `a`, `a` | The batch is complete. A repeat would look the same, so send the offsets. |
-
-        Without a `leaseId`, this rule covers the ids of the last 1,000 settled messages too, unless the batch was redelivered after an expiry or a `retry`.
-
-        **A nack without an `offset`, of an id that is open several times in its batch,** counts as a `retry` of the lowest of those messages, and gets a warning. Its `error` is not kept.
-        The rest of the batch is then delivered one message at a time. Until then, a `completed` of a shared id without a `leaseId` is not counted either.
-        Under `retryMode` `later`, such a nack also loses its `delaySeconds`. A nack of a shared id whose messages were never delivered changes nothing.
+        A leased batch ends before a repeated id. Without a `leaseId`, an id that one of the last 1,000 settled messages has may be a repeat.
+        It then counts only if it skips no message, unless the batch was redelivered after an expiry or a `retry`.
 
         After a nack has ended a lease, **an ack without a `leaseId`** passes only those messages of the batch that it names, until they are delivered again.
         A `completed` behind any other open message of the batch is not counted: it gets `"redelivers":true` and a warning.
@@ -1025,7 +1014,6 @@ paths:
         - Behind a message that becomes a dead letter or is dropped, the other acks count too. They stop at a message that will be retried, or that has no ack and no `completed` after it.
         - A `completed` behind a message that will be retried rolls the transaction back with `ack_rejected`. A transaction of acks alone commits, and that result has `"redelivers":true`.
         - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
-          The exception is a batch such as `a a`, where a repeat is taken for the second message's step.
         - The steps and plain acks of one batch may arrive in any order. A message's step still commits, once, after a later message was acked or dead-lettered.
           That holds also if the lease has ended meanwhile, until an hour after it would have expired.
         - With `positions`, or without acks, every lease in `requiredLeases` must be live. Otherwise only the leases of the acks are checked.

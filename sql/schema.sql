@@ -398,7 +398,6 @@ create table queen.log_consumers (
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
     consumption consumption,                         -- the last ack, where released_at does not tell it
-    released_start bigint,                           -- attempt_offset at the last failed or retry
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -412,8 +411,7 @@ create type queen.lease_expiries as (
     alone int,           -- those that held nothing else
     single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
     exhausted boolean,   -- the head is to become a dead letter
-    spans int8range[],   -- the offsets of the last expired leases that held the head, for deliveryAttempt
-    unclear_upto bigint  -- as single_upto, after a nack of an id that several messages have
+    spans int8range[]    -- the offsets of the last expired leases that held the head, for deliveryAttempt
 );
 
 -- The error text of a nack.

@@ -7,7 +7,6 @@
 -- Algorithm:  a completion stands for the messages before it, but not in a batch that a nack has
 --             ended. Any of those may have been nacked too, and the cursor records only one nack.
 --             So the ack must name them, until they are delivered again or the cursor is rewound.
---             If the nack fitted several messages, an id alone names none that shares it.
 --             A conflating group skips them anyway.
 -- Tables:     log_partitions and those of log_txns_between_v1 (read)
 -- Locks:      none; the caller holds the cursor
@@ -21,28 +20,21 @@ declare
     c_id constant uuid := p_cursor.partition_id;
     c_head constant bigint := greatest(
         p_from, (select partition.log_start from queen.log_partition_v1(c_id) as partition));
-    c_unclear constant boolean := (c_head <= (p_cursor.expiries).unclear_upto) is true;
 begin
     if p_cursor.released_signal = 'job'
         or p_cursor.lease_conflated
         or c_head <= p_cursor.released_upto
-        or p_upto = p_from and not c_unclear
+        or p_upto = p_from
     then
         return null;
     end if;
     return (
         select min(returned.place)
-        from (
-            select message.*,
-                   c_unclear and count(*) over (partition by message.hash) > 1 as shares_id
-            from queen.log_txns_between_v1(
-                c_id,
-                greatest(c_head, p_cursor.batch_end + 1),
-                least(case when not c_unclear then p_upto end, p_cursor.released_end)) as message
+        from queen.log_txns_between_v1(
+            c_id, greatest(c_head, p_cursor.batch_end + 1), least(p_upto, p_cursor.released_end)
         ) as returned
-        where returned.place <= p_upto
-          and queen.ack_key_v1(returned.hash, returned.place) not in (select unnest(p_hashes))
-          and (returned.shares_id or returned.hash not in (select unnest(p_hashes)))
+        where queen.ack_key_v1(returned.hash, returned.place) not in (select unnest(p_hashes))
+          and returned.hash not in (select unnest(p_hashes))
     );
 end
 $$;

@@ -42,10 +42,6 @@ begin
                     p_row, p_now + p_pause, p_worker, p_cursor + 1, p_new, p_new - p_row.committed,
                     p_signal, p_off)
             ),
-        released_start = case
-            when p_signal in ('failed', 'retry') then p_row.attempt_offset
-            else c.released_start
-        end,
         last_change = nextval('queen.log_cursor_changes'),
         released_pauses = case
             when p_signal in ('failed', 'retry') then p_pause > interval '0'

@@ -18,7 +18,6 @@
 --             cursor. The lowest failed/retry/dlq clamps the cursor below itself.
 --             If no live lease holds that message, ack_unheld_v1 has the rules.
 --             The nack of an earlier call can clamp it too: see ack_first_skipped_v1.
---             A nack that may mean several messages counts as a retry of the lowest: see ack_deliver_singly_v1.
 --             A completed message of a conflated lease stands for the whole batch ("conflated": how many
 --             others); without the lease's id only its newest one does.
 --             A repeat of the call that released the lease is decided against the span and the cursor
@@ -53,7 +52,6 @@ declare
     v_named bigint;
     v_offsets bigint[];
     v_names bytea[];
-    v_unclear text[];
     v_later jsonb;
     v_behind jsonb;
     v_unheld record;
@@ -101,18 +99,11 @@ begin
             return queen.ack_refusal_v1('invalid or expired lease', p_partition_id, p_group, p_worker);
         end if;
         v_cursor := v_row.released_from - 1;
-        -- attempt_offset may belong to a later delivery by now. The batch's own start matters
-        -- only after failed or retry, where a recurring id can change how far the cursor moved.
-        v_row.attempt_offset := case
-            when (v_row.released_signal in ('failed', 'retry')) is not true then v_row.released_from
-            when p_of_transaction then v_row.attempt_offset
-            else coalesce(v_row.released_start, v_row.attempt_offset)
-        end;
     end if;
 
     v_high := case when v_repeat then v_row.released_end when queen.lease_is_live_v1(v_row, v_now) then v_row.batch_end end;
-    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named, r.offsets, r.names, r.statuses, r.unclear
-    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named, v_offsets, v_names, p_statuses, v_unclear
+    select r.signal, r.signal_offset, r.upto, r.lists, r.dead, r.gap, r.named, r.offsets, r.names
+    into v_signal, v_off, v_max_ok, v_lists, v_dead, v_gap, v_named, v_offsets, v_names
     from queen.log_ack_resolve_v1(v_row, v_cursor + 1, v_high, p_worker <> '', p_hashes, p_statuses, c_given) as r;
     if v_gap is not null and p_restores then
         return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_gap));
@@ -120,19 +111,6 @@ begin
 
     if v_signal is not null then
         select * into v_queue from queen.log_queue_of_v1(p_partition_id);
-    end if;
-    -- In order, only the lowest nack counts.
-    if v_unclear is not null and (v_queue.retry_mode = 'later' or v_dead ?| v_unclear) then
-        v_lists := v_lists || jsonb_build_object(
-            'warning',
-            'a nack was not counted, because several open messages have its transactionId. '
-            'They are delivered again, singly if they shared a batch. Send the offset with each ack');
-        p_errors := p_errors - v_unclear - ''; -- no message is known to have these errors
-        if v_queue.retry_mode = 'later' then
-            p_errors := p_errors || jsonb_build_object('delays', coalesce(p_errors -> 'delays', '{}') - v_unclear);
-        end if;
-    else
-        v_unclear := null;
     end if;
 
     if v_repeat then
@@ -160,11 +138,6 @@ begin
                 'warning',
                 'an ack without a leaseId was not counted, because a nack has ended its batch, '
                 'and an earlier message is still open. Both are delivered again');
-    end if;
-    if v_dead ?| v_unclear and v_off > coalesce(v_high, v_row.batch_end, v_row.released_end, -1) then
-        v_signal := null; -- no delivery is there to end
-        v_lists := v_lists || queen.ack_redelivered_v1(
-            c_keys, p_statuses, v_offsets, coalesce(v_max_ok, v_row.committed));
     end if;
 
     v_new := coalesce(v_max_ok, case when v_signal is null then v_row.committed else v_cursor end);
@@ -208,9 +181,6 @@ begin
         v_result := v_result || jsonb_build_object(
             'behind', v_behind,
             'dlqHashes', (v_result -> 'dlqHashes') || jsonb_path_query_array(v_behind, '$.letters[*].hash'));
-    end if;
-    if v_unclear is not null and v_signal is not null then
-        perform queen.ack_deliver_singly_v1(v_row);
     end if;
     return v_result || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, coalesce(v_behind ->> 'upto', v_result ->> 'off')::bigint);
 end

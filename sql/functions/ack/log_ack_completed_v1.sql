@@ -16,8 +16,6 @@
 --             reads one row. Several are searched among the next c_reach messages. A further ack of
 --             the same cursor advances only if it lies wholly behind the earlier ones. The update
 --             skips a cursor that changed after it was read.
---             An ack that passes other messages advances only if it cannot be a repeat: no hash of
---             the batch is purged, and no completed message of the batch has one of its ids.
 --             An ack with offsets advances only if each of its ids leads to the offset that it has.
 -- Tables:     log_consumers (update), log_passed_ranges (insert), log_partitions, queues, those of
 --             log_hashes_v1 (read)
@@ -50,7 +48,7 @@ begin
         select ack.*,
                consumer.place as row_place,
                consumer.committed, consumer.batch_end, consumer.attempt_offset,
-               consumer.lease_expires_at, partition.queue_id, partition.txns_start,
+               consumer.lease_expires_at, partition.queue_id,
                partition.last_offset, partition.low,
                coalesce(
                    (
@@ -75,7 +73,7 @@ begin
             limit 1
         ) as consumer
         cross join lateral (
-            select stored.queue_id, stored.txns_start, stored.last_offset,
+            select stored.queue_id, stored.last_offset,
                    greatest(consumer.committed + 1, consumer.attempt_offset) as low
             from queen.log_partition_v1(ack.pid) as stored
             limit 1
@@ -156,23 +154,6 @@ begin
         where located.highest <= leased.batch_end
           and (p_ends[leased.ord] is null
                or (located.consecutive and located.highest = p_ends[leased.ord]))
-          -- 2c. An ack that passes other messages must not be a possible repeat.
-          and case
-              when located.highest - leased.low + 1 = length(leased.hashes) / 16 then true
-              when leased.attempt_offset < leased.txns_start then false
-              when leased.attempt_offset = leased.low then true
-              else not exists (
-                      select
-                      from queen.log_txn_find_v1(
-                          leased.pid,
-                          array(
-                              select substring(leased.hashes from first_byte for 16)
-                              from generate_series(1, length(leased.hashes), 16) as first_byte
-                          ),
-                          leased.attempt_offset, leased.committed,
-                          p_since => null)
-                  )
-          end
     ),
     -- 3. Merge the acks of each cursor and move it. The lease ends if the batch is complete.
     advanced as (

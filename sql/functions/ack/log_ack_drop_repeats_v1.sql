@@ -1,9 +1,8 @@
--- log_ack_drop_repeats_v1: keeps a repeated ack from settling a later message that has the same id.
+-- log_ack_drop_repeats_v1: keeps a repeated ack without a lease id from settling a later message
+-- that has the same id.
 --
 -- Parameters: p_hashes, p_statuses, p_offsets  aligned: the items, and the lowest open message of
 --                 each; NULL = none
---             p_leased      the call names its lease. A nack would have ended that lease, so it is
---                 no repeat.
 --             p_back        an id is in doubt if a settled message from here on has it
 --             p_low, p_end  the open messages that were delivered, inclusive
 -- Returns:    p_offsets, with NULL for the items that count as repeats; NULL if no id is in doubt
@@ -18,7 +17,6 @@ create or replace function queen.log_ack_drop_repeats_v1(
     p_hashes bytea[],
     p_statuses text[],
     p_offsets bigint[],
-    p_leased boolean,
     p_back bigint,
     p_low bigint,
     p_end bigint
@@ -37,8 +35,7 @@ begin
             select f.hash
             from queen.log_txn_find_v1(p_partition_id, p_hashes, p_back, p_low - 1, null) as f
         )
-        and not (p_leased and bool_or(u.status <> 'completed') over (partition by u.hash))
-        from unnest(p_hashes, p_statuses) with ordinality as u (hash, status, ord)
+        from unnest(p_hashes) with ordinality as u (hash, ord)
         order by u.ord
     );
     select coalesce(max(u.off) filter (where not u.doubt and u.status = 'completed'), p_low - 1),

@@ -13,13 +13,11 @@
 --             dead: the signal's token, as a list
 --             offsets: by item; NULL = no open message
 --             names: by item, its key if its offset is obeyed, and otherwise its hash
---             statuses: p_statuses, with retry for each nack of ack_unclear_v1
---             unclear: the tokens of those nacks; NULL = there is none
 --             gap: a result of log_hash_gap_v1. Those purged hashes could change all of the above.
 -- Algorithm:  an item means the message at its offset, if that has its id.
 --             Otherwise an id means its lowest open message, unless log_ack_drop_repeats_v1
---             objects. In a conflated batch, the id of the newest message means that one. An id
---             that is completed n times means n messages.
+--             objects. A batch has each id once, except that in a conflated one, the id of the
+--             newest message means that message.
 --             Only ids without an open message are looked for below p_low.
 -- Tables:     log_partitions and those of log_hashes_v1 and log_hash_gap_v1 (read)
 -- Locks:      none. The function is stable, so that no purge comes between the search and the check
@@ -40,9 +38,7 @@ create or replace function queen.log_ack_resolve_v1(
     out gap jsonb,
     out named bigint,
     out offsets bigint[],
-    out names bytea[],
-    out statuses text[],
-    out unclear text[]
+    out names bytea[]
 )
 language plpgsql stable
 as $$
@@ -61,14 +57,11 @@ declare
     v_fit record;
     v_fitting bigint[]; -- by item; NULL = it goes by its id
     v_by_id boolean := true; -- some item does
-    v_unclear int[];
-    v_item int;
     v_top bigint;
     v_distinct int;
     v_needed bigint; -- the result depends on the open messages up to here,
     v_back bigint; -- and on the settled ones from here on
     v_checked bigint[];
-    v_completed bytea[];
     v_missing bytea[];
     v_settled bytea[];
 begin
@@ -137,30 +130,21 @@ begin
         v_by_id := array_position(v_fitting, null) is not null;
     end if;
 
-    -- 3. Drop the items that may repeat an earlier ack. A call that names exactly the next
-    -- delivered messages needs no such check.
+    -- 3. Without a lease id, drop the items that may repeat the ack of an earlier batch. A call
+    -- that names exactly the next delivered messages needs no such check. A redelivery that no
+    -- failure caused is trusted like a lease, or a doubtful id would bring it back for ever.
     if v_top is not null
         and v_by_id
+        and not p_leased
         and not (v_top <= c_end
                  and v_distinct = cardinality(p_hashes)
                  and v_distinct = v_top - p_low + 1)
+        and (p_cursor.attempt_count > p_cursor.batch_retry_count + 1
+             and v_top <= p_cursor.batch_end) is not true
     then
-        -- A redelivery that no failure caused is trusted like a lease, or a doubtful id would bring
-        -- it back for ever.
-        v_back := case
-            when p_leased
-                or (p_cursor.attempt_count > p_cursor.batch_retry_count + 1
-                    and v_top <= p_cursor.batch_end)
-                then p_cursor.attempt_offset
-            else least(
-                    p_low - c_recent - least(cardinality(p_hashes), c_batch),
-                    case when p_cursor.batch_end is not null then p_cursor.attempt_offset end)
-        end;
-        if v_back < p_low then
-            v_checked := queen.log_ack_drop_repeats_v1(
-                c_id, names, p_statuses, v_offsets, p_leased, v_back, p_low,
-                least(c_end, v_reach));
-        end if;
+        v_back := p_low - c_recent - least(cardinality(p_hashes), c_batch);
+        v_checked := queen.log_ack_drop_repeats_v1(
+            c_id, names, p_statuses, v_offsets, v_back, p_low, least(c_end, v_reach));
         if v_checked is not null then
             if exists (
                     select
@@ -175,21 +159,8 @@ begin
         end if;
     end if;
 
-    -- 3a. A nack that may mean several messages only gives them back.
-    if v_by_id and 'completed' <> any (p_statuses) and not p_cursor.lease_conflated then
-        v_unclear := queen.ack_unclear_v1(c_id, names, p_statuses, v_offsets, c_end, v_reach);
-        if v_top is not null then
-            v_needed := greatest(v_needed, case when v_top > c_end then v_reach else c_end end);
-        end if;
-        foreach v_item in array coalesce(v_unclear, '{}') loop
-            p_statuses[v_item] := 'retry';
-            unclear := unclear || encode(c_keys[v_item], 'hex');
-        end loop;
-    end if;
-
     -- 4. Find the lowest nack, and the highest completed offset below it.
     offsets := v_offsets;
-    statuses := p_statuses;
     select case when item.status in ('retry', 'dlq') then item.status else 'failed' end,
            item.off,
            jsonb_build_array(encode(item.key, 'hex'))
@@ -200,18 +171,13 @@ begin
     limit 1;
     select max(item.off)
                filter (where item.status = 'completed' and (item.off < signal_offset) is not false),
-           array_agg(item.hash) filter (where item.status = 'completed'),
            array_agg(item.hash) filter (where item.off is null),
            case
                when count(item.off) > v_distinct then 0
                else count(item.off) filter (where (item.off < signal_offset) is not false)
            end
-    into upto, v_completed, v_missing, named
+    into upto, v_missing, named
     from unnest(names, p_statuses, v_offsets) as item (hash, status, off);
-    if v_distinct < cardinality(p_hashes) and upto is not null and not p_cursor.lease_conflated then
-        upto := queen.log_ack_run_v1(
-            c_id, v_completed, p_low, least(c_end, v_reach, signal_offset - 1), upto);
-    end if;
 
     -- 5. Sort the ids without an open message into settled and unknown ones.
     if v_missing is not null then

@@ -20,7 +20,7 @@
 --             together; the first segment always fits), partition after partition; claim_hold_v1
 --             is asked again, for the cursor may have moved before it was locked. Then, in the same
 --             statement: autoAck commits what is delivered, else the batch is leased.
---             A partition that maxDeliveries (lease_expiries_v1), ack_unclear_v1 or autopilot (lease_sizing_v1) isolates is served only
+--             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
 --             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
 --             A due retry goes first (job_retries_serve_v2). A job cursor gives nothing here.
@@ -112,8 +112,8 @@ begin
                least(s.end_offset + 1, k.wanted + i.cap) - greatest(s.base_offset, k.wanted) as frames
         from cursors k
         cross join lateral (
-            select coalesce((k.expiries).single_upto, (k.expiries).unclear_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
-                   case when coalesce((k.expiries).single_upto, (k.expiries).unclear_upto) is not null then 1
+            select coalesce((k.expiries).single_upto, (k.sizing).alone_upto, (k.sizing).batch_limit) is not null as alone,
+                   case when (k.expiries).single_upto is not null then 1
                         when coalesce(p_chosen[k.claim], 'partitions') = 'partitions' then k.cap
                         when (k.sizing).alone_upto is not null then 1
                         else least(k.cap, k.paced, (k.sizing).batch_limit) end as cap

@@ -41,11 +41,7 @@ begin
                 when p_head between p_before.head and v_after.single_upto then v_after.single_upto
             end,
             false,
-            nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'),
-            case
-                when p_head between p_before.head and p_before.unclear_upto
-                    then p_before.unclear_upto
-            end);
+            nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'));
     end if;
     if p_expired_end >= p_head then
         v_after.total := v_after.total + 1;
@@ -54,9 +50,7 @@ begin
                 || int8range(p_expired_from, p_expired_end, '[]');
     end if;
     if p_expired_end >= p_head and c_max > 0 then
-        if p_expired_from = p_expired_end
-            and (coalesce(v_after.single_upto, v_after.unclear_upto) is not null or p_budget = 1)
-        then
+        if p_expired_from = p_expired_end and (v_after.single_upto is not null or p_budget = 1) then
             v_after.alone := v_after.alone + 1;
         end if;
         if v_after.total >= c_max then
@@ -65,9 +59,7 @@ begin
     end if;
     v_after.exhausted := v_after.alone >= c_max and v_after.single_upto is not null;
     return case
-        when v_after.total > 0
-            or num_nonnulls(v_after.single_upto, v_after.spans, v_after.unclear_upto) > 0
-            then v_after
+        when v_after.total > 0 or num_nonnulls(v_after.single_upto, v_after.spans) > 0 then v_after
     end;
 end
 $$;

@@ -126,8 +126,7 @@ as $$
            queen.lease_is_retry_v1(backlog.cursor) as behind_retry,
            rooms.reason as room,
            backlog.slow as slow_rows,
-           coalesce((next_claim.expiries).single_upto, (next_claim.expiries).unclear_upto)
-               is not null as singly
+           (next_claim.expiries).single_upto is not null as singly
     from queen.queues
     cross join lateral (
         select active.id

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { storedCursor } from '../../lib/internals/cursors.mjs';
-import { makeOld } from '../../lib/old_queue.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 
 const NO_LEASE = { leaseId: undefined };
@@ -11,37 +10,14 @@ describe('acks of an id that occurs again', { concurrency: 4 }, () => {
     const c = useQueen();
     const make = async (ids) => {
         const queue = unique();
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        await c.queen.configure(queue, { dedupWindowSeconds: 0, retryDelay: 0 });
         for (const id of ids) await c.queen.push(queue, [id]);
         return queue;
     };
     const committed = async ({ partitionId }) => (await storedCursor(c.instance, { partitionId })).committed;
 
-    // Each letter is an id: the batch, the calls, and what is left.
-    for (const [ids, calls, left] of [
-        ['aba', 'a a', 'ba'],
-        ['aba', 'a a b a', ''],
-        ['abca', 'a b a', 'ca'],
-        ['abca', 'a ab', 'ca'],
-        ['abac', 'ab ab', 'ac'],
-        ['abac', 'a c', ''],
-        ['aba', 'a aba', ''],
-        ['aaab', 'aa aa', 'ab'],
-    ]) {
-        for (const [how, extra, aged] of [['leased', {}], ['without the lease', NO_LEASE], ['old', {}, true]]) {
-            it(`${how}: acks "${calls}" of ${ids} leave "${left}"`, async () => {
-                const queue = await make(ids);
-                if (aged) await makeOld(c.instance, queue);
-                const batch = await c.queen.take(queue, [...ids]);
-                for (const call of calls.split(' '))
-                    for (const result of await batch.ack([...call].map((id) => [id]), extra)) assert.equal(result.error, null);
-                assert.equal(ids.slice(await committed(batch) + 1), left);
-            });
-        }
-    }
-
     it('copies of one ack that arrive together complete one message', async () => {
-        const batch = await c.queen.take(await make('aba'), [...'aba']);
+        const batch = await c.queen.take(await make('aba'), [...'ab']);
         const results = await Promise.all(Array.from({ length: 8 }, () => batch.ack([['a']])));
         assert.deepEqual([results.filter(([r]) => !r.noop).length, await committed(batch)], [1, 0]);
     });
@@ -65,7 +41,7 @@ describe('acks of an id that occurs again', { concurrency: 4 }, () => {
 
     it('a late repeat without a lease does not pass a failing message', async () => {
         const queue = await make('aba');
-        let batch = await c.queen.take(queue, [...'aba']);
+        let batch = await c.queen.take(queue, [...'ab']);
         await batch.ack([['a']], NO_LEASE);
         for (let i = 0; i < 2; i++) {
             await batch.ack([['b', 'failed']]);
@@ -76,7 +52,7 @@ describe('acks of an id that occurs again', { concurrency: 4 }, () => {
     });
 
     it('the repeat of a nack is answered like the first', async () => {
-        const batch = await c.queen.take(await make('abac'), [...'abac']);
+        const batch = await c.queen.take(await make('abc'), [...'abc']);
         await batch.ack([['a']]);
         const marks = [['a'], ['c', 'failed']];
         assert.deepEqual(await batch.ack(marks), await batch.ack(marks));

@@ -21,7 +21,6 @@ export function ack(cursor, lease, marks, { inTransaction = false } = {}) {
     recordCoverage(cursor, lease, plan);
 
     const nackActs = plan.nack !== undefined && (liveLease !== null || holdForNack(cursor, plan));
-    if (nackActs && plan.nack.unclear) cursor.unclearUntil = Math.max(cursor.unclearUntil, cursor.batch.end);
     cursor.completeBefore(plan.next);
     const isNoAttempt = batch && plan.nack?.unstarted && plan.nack.offset === Math.max(plan.next, batch.from);
     if (isNoAttempt) cursor.lastBatch = { ...cursor.lastBatch, attempt: batch.attempt - 1 };
@@ -61,13 +60,12 @@ function settleBehind(cursor, { marks }, failures, batch) {
 }
 
 /* In a batch that a nack has ended, an ack without a lease id passes only the messages that it names. */
-function stopAtSkipped({ queue, log, next, head, batch, released, unclearUntil }, plan) {
+function stopAtSkipped({ queue, log, next, head, batch, released }, plan) {
     if (!released?.isByNack || head < released.next) return plan;
     const { marks } = plan;
     const from = Math.max(head, batch?.end ?? 0);
     const returned = log.messages.slice(from, Math.min(plan.next, released.end));
-    const sharesId = ({ id }) => head < unclearUntil && log.copies(id, from, released.end).length > 1;
-    const isNamed = (message) => marks.some(({ id, at }) => at === message.offset || (at === undefined && id === message.id && !sharesId(message)));
+    const isNamed = (message) => marks.some(({ id, at }) => at === message.offset || (at === undefined && id === message.id));
     const skipped = returned.find((message) => !isNamed(message));
     if (!skipped) return plan;
     queue.saw('ack: without a lease id behind a nacked message');
@@ -117,9 +115,6 @@ function lateAck({ queue, log, released }, lease, marks) {
             return results(plan, true, released.dead, released.next);
         }
         if (plan.nack && plan.nack.offset === released.plan.nack?.offset) throw new Unspecified('another nack of the same message');
-        if (plan.marks.some(({ id, settled }) => settled && log.copies(id, released.view.next, released.end).length > 0)) {
-            throw new Unspecified('another ack of a repeated id');
-        }
     }
     return marks.map(() => refused(ERROR_LEASE));
 }

@@ -16,7 +16,6 @@ export class Cursor {
     batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired
     lastBatch = null; // the latest delivery, until it is completed
     released = null; // the last release: {end, next, isByNack}, and what ack.mjs needs to answer a repeat
-    unclearUntil = 0; // the end of a batch that is delivered singly, because a nack fitted several of its messages
     failures = NO_FAILURES;
     expiries = NO_EXPIRIES;
     expired = []; // the batches whose leases have expired
@@ -57,9 +56,8 @@ export class Cursor {
         return this.liveLease ? Math.max(this.batch.end - this.head, 0) : 0;
     }
 
-    /* Whether maxDeliveries or an unclear nack may limit the next pop to one message. */
+    /* Whether maxDeliveries may limit the next pop to one message. */
     get suspectsPoison() {
-        if (this.state === 'ready' && this.head < this.unclearUntil) return true;
         return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
     }
 
@@ -70,7 +68,6 @@ export class Cursor {
         if (this.heldState !== 'ready') return null;
         const from = this.head;
         this.expired = autoAck ? [] : [...this.expired, this.batch].filter((batch) => batch?.end > from);
-        if (autoAck) this.unclearUntil = 0;
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
         else if (this.#countExpiry(size)) {
             this.queue.saw('maxDeliveries: message given up');
@@ -79,10 +76,14 @@ export class Cursor {
         }
         const singly = from < this.expiries.singlyUntil;
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
-        if (from < this.unclearUntil && size > 1) this.queue.saw('repeated id: single delivery after a nack');
-        const wanted = this.log.messages.slice(from, from + (singly || from < this.unclearUntil ? 1 : size));
+        const wanted = this.log.messages.slice(from, from + (singly ? 1 : size));
         const messages = wanted.slice(0, this.flow.room);
         if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
+        const repeat = autoAck ? -1 : messages.findIndex(({ id, offset }) => this.log.copies(id, from, offset).length > 0);
+        if (repeat >= 0) {
+            this.queue.saw('repeated id: batch cut');
+            messages.length = repeat;
+        }
         this.flow.spend(messages.length);
         const attempt = !autoAck && this.lastBatch?.from === from ? this.lastBatch.attempt + 1 : 1;
         this.next = from;
@@ -104,7 +105,7 @@ export class Cursor {
         let { count, alone, singlyUntil } = this.expiries;
         if (head !== this.expiries.head) count = alone = 0;
         if (batch?.end > head) {
-            if (batch.end - batch.from === 1 && (size === 1 || head < Math.max(singlyUntil, this.unclearUntil))) alone++;
+            if (batch.end - batch.from === 1 && (size === 1 || head < singlyUntil)) alone++;
             if (++count >= maxDeliveries) singlyUntil = Math.max(singlyUntil, batch.end);
         }
         this.expiries = { head, count, alone, singlyUntil };
@@ -121,7 +122,6 @@ export class Cursor {
 
     /* A seek, a position, a clear or a dead letter by request. */
     moveTo(next) {
-        this.unclearUntil = 0;
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
         this.expired = [];

@@ -13,24 +13,18 @@ export const means = ({ at }, offset) => at === undefined || at === offset;
 
 /* Returns the marks with their `offset` (if open) and `settled`, the deciding nack, and the position that the completions reach. */
 export function resolve(view, marks) {
-    const { log, next, openEnd, deliveredEnd } = view;
+    const { log, next, openEnd } = view;
     const found = marks.map((mark) => ({ ...mark, offset: log.copies(mark.id, next, openEnd).find((offset) => means(mark, offset)) }));
     const open = withoutRepeats(view, found);
     const [nack] = open.filter((mark) => !isCompleted(mark))
-        .map((mark) => (isUnclear(view, mark) ? { ...mark, status: 'retry', unclear: true } : mark))
         .sort((a, b) => a.offset - b.offset || NACKS.indexOf(a.status) - NACKS.indexOf(b.status));
     const limit = nack?.offset ?? Infinity;
     const completed = open.filter((mark) => isCompleted(mark) && mark.offset < limit);
     return {
         marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: log.copies(mark.id, 0, next).some((offset) => means(mark, offset)) })),
-        nack: nack?.unclear && nack.offset >= deliveredEnd ? undefined : nack,
-        next: runEnd(view, completed, after(view, completed), Math.min(deliveredEnd, limit)),
+        nack,
+        next: after(view, completed),
     };
-}
-
-/* A nack that fits several messages only gives them back. A delivered one is not confused with later ones. */
-function isUnclear({ log, openEnd, deliveredEnd }, { id, at, offset }) {
-    return at === undefined && log.copies(id, offset, offset < deliveredEnd ? deliveredEnd : openEnd).length > 1;
 }
 
 function after({ next }, marks) {
@@ -65,7 +59,6 @@ function withoutRepeats(view, marks) {
 }
 
 function mayBeRepeat({ log, next, batch, retries, withLease }, marks, id) {
-    if (withLease && marks.some((mark) => mark.id === id && !isCompleted(mark))) return false;
     const redelivered = batch?.attempt > retries + 1 && !marks.some(({ offset }) => offset >= batch.end);
-    return log.copies(id, withLease || redelivered ? batch.from : next - LOOKBACK - marks.length, next).length > 0;
+    return !withLease && !redelivered && log.copies(id, next - LOOKBACK - marks.length, next).length > 0;
 }

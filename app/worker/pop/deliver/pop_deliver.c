@@ -11,6 +11,7 @@
 #include "shm/registry.h"
 #include "worker/core/group_activity.h"
 #include "worker/core/observe.h"
+#include "worker/pop/deliver/pop_cut.h"
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/pop/deliver/pop_served.h"
 #include "worker/pop/deliver/pop_unreadable.h"
@@ -25,9 +26,11 @@ struct unpacking {
     size_t messages; /* handed over so far */
     struct uuid id;  /* of the partition, or of the first job of a run */
     struct pop_delivery delivery;
-    struct buf plain;  /* a decrypted payload */
-    struct buf hashes; /* struct txn_hash of the partition's delivered messages */
-    struct buf sorted; /* the same, for their fingerprint */
+    struct buf plain;   /* a decrypted payload */
+    struct pop_ids ids; /* of the partition's delivered messages */
+    int64_t batch_end;
+    bool cut;          /* the batch ends before a repeated id */
+    struct buf sorted; /* the hashes of the ids, for their fingerprint */
     struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
 };
 
@@ -48,7 +51,7 @@ static struct pop_delivery unpack_delivery(const struct unpacking *p, int row, i
     size_t known = pg_is_null(r, row, POP_EXPIRIES) ? 0 : pg_array_length(r, row, POP_EXPIRIES);
     for (size_t i = 1; i < known; i++)
         d.attempt -= pg_array_int(r, row, POP_EXPIRIES, i) < offset;
-    if (known > 0 && p->hashes.n == 0)
+    if (known > 0 && pop_ids_count(&p->ids) == 1)
         d.expiries = pg_array_int(r, row, POP_EXPIRIES, 0);
     return d;
 }
@@ -66,7 +69,7 @@ static bool unpack_message(struct unpacking *p, int row, const struct frame *fra
         payload.content = buf_slice(&p->plain);
         payload.encrypted = false;
     }
-    message->new_delivery = p->hashes.n == 0 || !pg_is_null(p->r, row, POP_EXPIRIES);
+    message->new_delivery = pop_ids_count(&p->ids) == 1 || !pg_is_null(p->r, row, POP_EXPIRIES);
     if (message->new_delivery)
         p->delivery = unpack_delivery(p, row, message->offset);
     message->first = p->messages == 0;
@@ -78,8 +81,6 @@ static bool unpack_message(struct unpacking *p, int row, const struct frame *fra
     p->call->caller->message(p->call->caller, message);
     message->payload = NULL;
     p->messages++;
-    struct txn_hash hash = txn_hash_of(frame->transaction_id);
-    buf_put(&p->hashes, &hash, sizeof hash);
     return true;
 }
 
@@ -113,9 +114,38 @@ static void unpack_segment(struct unpacking *p, int row)
             return;
         }
         message.offset = base + i;
-        if (i >= start)
-            p->undecryptable = !unpack_message(p, row, &frame, &message);
+        if (i < start)
+            continue;
+        if (!pop_ids_add(&p->ids, frame.transaction_id)) {
+            p->cut = true;
+            p->batch_end = message.offset - 1;
+            return;
+        }
+        p->undecryptable = !unpack_message(p, row, &frame, &message);
     }
+}
+
+/* Unpacks the rows of the partition or run of jobs at `first`. Returns the row after them. */
+static int unpack_batch(struct unpacking *p, int first, int last)
+{
+    p->id = pg_get_uuid(p->r, first, POP_PARTITION_ID);
+    size_t leased = 0;
+    int end = first;
+    for (; end < last; end++) {
+        struct uuid id = pg_get_uuid(p->r, end, POP_PARTITION_ID);
+        if (!uuid_equal(&p->id, &id))
+            break;
+        leased += (size_t)pg_get_int4(p->r, end, POP_TAKE);
+    }
+    /* An ack names a job by its partitionId. */
+    bool is_acked_by_id = !p->call->request->auto_ack && job_id_offset(&p->id) < 0;
+    pop_ids_reset(&p->ids, is_acked_by_id ? leased : 0, &p->call->lease_id);
+    buf_clear(&p->lost);
+    p->batch_end = pg_get_int8(p->r, first, POP_BATCH_END);
+    p->cut = false;
+    for (int row = first; row < end && !p->cut; row++)
+        unpack_segment(p, row);
+    return end;
 }
 
 /* Enters the partition's batch in the ack registry, if it is leased and was delivered whole. Jobs
@@ -123,22 +153,20 @@ static void unpack_segment(struct unpacking *p, int row)
 static void pop_register(struct unpacking *p, int row)
 {
     const struct pop_call *call = p->call;
-    size_t count = p->hashes.n / sizeof(struct txn_hash), distinct;
+    size_t count = pop_ids_count(&p->ids), distinct;
     if (p->lost.n > 0 || count == 0 || call->request->auto_ack || !call->w->settings.ack_registry ||
         job_id_offset(&p->id) >= 0 || !pg_is_null(p->r, row, POP_LAST_ERROR))
         return;
     buf_clear(&p->sorted);
-    buf_put_slice(&p->sorted, buf_slice(&p->hashes));
+    buf_put_slice(&p->sorted, buf_slice(&p->ids.hashes));
     struct txn_hash fingerprint =
         txn_hash_fingerprint((struct txn_hash *)(void *)p->sorted.p, count, &distinct);
-    if (distinct < count) /* only PostgreSQL can tell which copy a repeated id means */
-        return;
     struct uuid id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
     int32_t conflated =
         pg_is_null(p->r, row, POP_CONFLATED) ? -1 : pg_get_int4(p->r, row, POP_CONFLATED);
     struct registry_batch batch = {
         .lease_id = call->lease_id,
-        .batch_end = pg_get_int8(p->r, row, POP_BATCH_END),
+        .batch_end = p->batch_end,
         .message_count = (uint32_t)count + (uint32_t)(conflated > 0 ? conflated : 0),
         .conflated = conflated,
         .fingerprint = fingerprint,
@@ -150,7 +178,7 @@ static void pop_register(struct unpacking *p, int row)
                   call->request->uses_board && pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
                   pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
     };
-    const struct txn_hash *hashes = (const struct txn_hash *)(const void *)p->hashes.p;
+    const struct txn_hash *hashes = (const struct txn_hash *)(const void *)p->ids.hashes.p;
     for (size_t i = 0; i < count; i++)
         batch.offsets_checksum +=
             txn_hash_at(&hashes[i], batch.batch_end - (int64_t)(count - 1 - i));
@@ -158,7 +186,7 @@ static void pop_register(struct unpacking *p, int row)
     bool consecutive = conflated < 0 && first + (int64_t)count - 1 == batch.batch_end;
     struct uuid key = scope_registry_key(call->request->scope, &id);
     registry_put(call->w->shm, &key, call->attempt.target.group, &batch,
-                 consecutive ? buf_slice(&p->hashes) : (struct slice){0});
+                 consecutive ? buf_slice(&p->ids.hashes) : (struct slice){0});
 }
 
 /* The batch size to report as autopilot's choice. Only a search returns one. */
@@ -204,33 +232,27 @@ static void note_delivered(const struct pop_call *call, const PGresult *r, int f
 }
 
 ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
-                    struct pop_result *result, struct pop_fault *fault)
+                    struct pop_result *result, struct buf *cuts, struct pop_fault *fault)
 {
     struct unpacking p = {.call = call, .r = r, .err = &fault->err};
     struct buf leased = {0}; /* struct uuid of each partition */
     bool jobs = pop_row_is_job(r, first);
     for (int row = first; row < last;) {
         int begin = row;
-        p.id = pg_get_uuid(r, row, POP_PARTITION_ID);
+        row = unpack_batch(&p, begin, last);
         struct uuid partition = job_id_partition(&p.id);
-        if (row == first || !jobs)
+        if (begin == first || !jobs)
             buf_put(&leased, &partition, sizeof partition);
-        buf_clear(&p.lost);
-        buf_clear(&p.hashes);
-        for (; row < last; row++) {
-            struct uuid next = pg_get_uuid(r, row, POP_PARTITION_ID);
-            if (!uuid_equal(&p.id, &next))
-                break;
-            unpack_segment(&p, row);
-        }
         if (p.undecryptable) {
             fault->queue = pg_get_bytes(r, begin, POP_QUEUE);
             break;
         }
         pop_register(&p, begin);
-        result->partitions += p.hashes.n > 0;
+        if (p.cut)
+            buf_put(cuts, &(struct pop_cut){p.id, p.batch_end, begin}, sizeof(struct pop_cut));
+        result->partitions += pop_ids_count(&p.ids) > 0;
         if (p.lost.n > 0)
-            pop_unreadable_send(call, r, begin, &p.lost, p.hashes.n == 0);
+            pop_unreadable_send(call, r, begin, &p.lost, pop_ids_count(&p.ids) == 0);
     }
     if (jobs)
         result->partitions = p.messages;
@@ -245,7 +267,7 @@ ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, i
         note_delivered(call, r, first, last, p.messages);
     buf_free(&leased);
     buf_free(&p.plain);
-    buf_free(&p.hashes);
+    pop_ids_free(&p.ids);
     buf_free(&p.sorted);
     buf_free(&p.lost);
     return p.undecryptable ? -1 : (ssize_t)p.messages;

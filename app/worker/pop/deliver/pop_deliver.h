@@ -11,8 +11,8 @@ struct pop_fault {
 
 /* For rows [first, last). Returns the number of messages, or -1 with *fault if one of them cannot
  * be decrypted. Sets the partitions and autopilot's choices in *result, and fills the caller's
- * receipt. */
+ * receipt. Adds a struct pop_cut to *cuts for each lease that must be shortened. */
 ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, int last,
-                    struct pop_result *result, struct pop_fault *fault);
+                    struct pop_result *result, struct buf *cuts, struct pop_fault *fault);
 
 #endif

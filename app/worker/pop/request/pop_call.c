@@ -58,9 +58,11 @@
 #include "worker/admission/answer_room.h"
 #include "worker/core/group_activity.h"
 #include "worker/pop/claim/pop_attempt.h"
+#include "worker/pop/claim/pop_board.h"
 #include "worker/pop/claim/pop_line.h"
 #include "worker/pop/claim/pop_plan.h"
 #include "worker/pop/claim/pop_skips.h"
+#include "worker/pop/deliver/pop_cut.h"
 #include "worker/pop/deliver/pop_deliver.h"
 #include "worker/pop/deliver/pop_encrypted.h"
 #include "worker/pop/deliver/pop_exhausted.h"
@@ -350,7 +352,8 @@ static void call_deliver(struct pop_call *call, const PGresult *r, int first, in
 {
     struct pop_result result = pop_result_make(call, POP_DELIVERED);
     struct pop_fault fault;
-    ssize_t messages = pop_deliver(call, r, first, last, &result, &fault);
+    struct buf cuts = {0};
+    ssize_t messages = pop_deliver(call, r, first, last, &result, &cuts, &fault);
     if (messages < 0) {
         /* A message cannot be decrypted. A pop of several queues skips its queue; others fail. */
         if (!pop_skips_add(call, fault.queue, fault.err.text))
@@ -363,10 +366,17 @@ static void call_deliver(struct pop_call *call, const PGresult *r, int first, in
     } else if (call->attempt.commits_late) { /* the commit answers the client */
         pop_encrypted_commit(call, r, first, last, &result);
         pop_call_free(call);
+    } else if (cuts.n > 0) { /* so does the statement that shortens the leases */
+        const struct pop_cut *cut = (const struct pop_cut *)(const void *)cuts.p;
+        for (size_t i = 0; i < cuts.n / sizeof *cut; i++)
+            pop_board_note_batch(call, r, cut[i].row, true);
+        pop_cut_send(call, buf_slice(&cuts), pop_return_of_rows(call, r, first, last), &result);
+        pop_call_free(call);
     } else {
         result.drained = pop_result_is_drained(call);
         call_end(call, result);
     }
+    buf_free(&cuts);
 }
 
 static void call_leased(struct pop_call *call, const PGresult *r, int first, int last)

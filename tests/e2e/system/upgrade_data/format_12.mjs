@@ -7,10 +7,10 @@ import { get, post, queen, WAIT } from './client.mjs';
 const ackOf = ({ transactionId, partitionId, leaseId }, more) => ({ transactionId, partitionId, leaseId, status: 'completed', ...more });
 const pop = async (queue) => (await queen.pop(queue, { batch: 10, wait: true, timeout: WAIT.waitMs })).json.messages;
 
-/* A leased batch of three messages that share an id. */
-async function sharingAnId(queue) {
+/* The first leased batch of these ids. */
+async function leased(queue, ids) {
     await queen.configure(queue, { dedupWindowSeconds: 0, leaseTime: 3600 });
-    for (let n = 0; n < 3; n++) await queen.push(queue, ['a']);
+    for (const id of ids) await queen.push(queue, [id]);
     return pop(queue);
 }
 
@@ -106,8 +106,8 @@ export const FORMAT_12 = {
     },
 
     async 'a batch that is delivered singly after a nack of a shared id'() {
-        const [first] = await sharingAnId('shared.nacked');
-        await post('/api/v1/ack', ackOf(first, { status: 'dlq' }));
+        const [first] = await leased('shared.nacked', 'aaa');
+        await post('/api/v1/ack', ackOf(first, { status: 'retry' }));
         return async () => {
             for (const offset of [0, 1, 2]) {
                 const batch = await pop('shared.nacked');
@@ -118,7 +118,7 @@ export const FORMAT_12 = {
     },
 
     async 'the offsets of the messages that a transaction has passed'() {
-        const batch = await sharingAnId('shared.passed');
+        const batch = await leased('shared.passed', 'abc');
         const step = async (offset) => (await queen.post('/api/v1/transaction', {
             operations: [{ type: 'ack', ...ackOf(batch[offset], { offset }) }, { type: 'push', queue: 'shared.results', payload: offset }],
         })).json.success;
