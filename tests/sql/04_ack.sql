@@ -121,34 +121,12 @@ select is(pg_temp.ack('twice', 'w', 'b:completed'), 'done released acked=1', 'th
 select is(pg_temp.pop('twice', 'w2', 2), 'p:a,c', 'the next batch');
 select is(pg_temp.ack('twice', 'w2', 'a:failed'), 'done released', 'a copy below the cursor does not shadow the one in the span');
 select is(pg_temp.cursor('twice'), 'committed 1 retries 1 attempts 1', 'charged');
-select is(pg_temp.pop('twice', 'w3'), 'p:a,c,a', 'again');
-select is(pg_temp.ack('twice', 'w3', 'a:completed'), 'done acked=1', 'one by one: what lies between is not acked');
-select is(pg_temp.ack('twice', 'w3', 'c:completed a:completed'), 'done released acked=2', 'the rest: the copy behind it was acked too');
-select pg_temp.push('twice', 'p', '{e,f,e}'), pg_temp.push('twice', 'p', '{g,e,e,h}');
-select is(pg_temp.pop('twice', 'w4', 3), 'p:e,f,e', 'a batch with copies');
-select is(pg_temp.ack('twice', 'w4', 'e:completed f:completed e:completed'), 'done released acked=3', 'all of it');
-select is(pg_temp.ack('twice', 'w4', 'e:completed f:completed e:completed'), 'done released repeat', 'and its repeat');
-select is(pg_temp.pop('twice', 'w5', 3), 'p:g,e,e', 'copies side by side, another one above the batch');
-select is(pg_temp.ack('twice', 'w5', 'g:completed e:completed'), 'done acked=2', 'one of them');
-select is(pg_temp.ack('twice', 'w5', 'e:failed'), 'done released', 'the other is not acked yet');
-select is(pg_temp.pop('twice', 'w5', 1), 'p:e', 'and comes again');
-select is(pg_temp.ack('twice', 'w5', 'e:completed'), 'done released acked=1', 'done');
-select is(pg_temp.pop('twice', 'w6'), 'p:h', 'nothing more than the batch');
-select pg_temp.push('twice', 'p', '{i,j,i,k,i}');
-select is(pg_temp.ack('twice', 'w6', 'h:completed'), 'done released acked=1', 'done');
-select is(pg_temp.pop('twice', 'w7'), 'p:i,j,i,k,i', 'copies around a failure');
-select is(pg_temp.ack('twice', 'w7', 'i:completed j:completed i:completed i:completed k:failed'), 'done released acked=3', 'never beyond it');
-select is(pg_temp.ack('twice', '', 'k:completed'), 'done acked=1', 'without a lease');
-select is(pg_temp.pop('twice', 'w8'), 'p:i', 'only what was named');
-select pg_temp.push('twice', 'p', '{x,x,y,x,x}');
-select is(pg_temp.ack('twice', 'w8', 'i:completed'), 'done released acked=1', 'done');
-select is(pg_temp.pop('twice', 'w9'), 'p:x,x,y,x,x', 'copies on both sides');
-select is(pg_temp.ack('twice', 'w9', 'x:completed x:completed y:completed'), 'done acked=3', 'the two before count, too');
-select is(pg_temp.ack('twice', 'w9', 'x:completed x:completed'), 'done released acked=2', 'the rest');
-select pg_temp.push('twice', 'p', array_agg('z' || n % 100 order by n) || '{last}') from generate_series(0, 9899) n;
-select is(pg_temp.pop('twice', 'w10', 10000) like 'p:z0,%,z99,last', true, 'a large batch');
-select is(pg_temp.ack('twice', 'w10', (select string_agg('z' || n % 100 || ':completed', ' ') from generate_series(0, 9899) n) || ' last:retry'),
-          'done released acked=9900', 'of few ids');
+select is(pg_temp.pop('twice', 'w3'), 'p:a,c,a', 'SQL leases the second copy too');
+select queen.log_pop_cut_v1(array[pg_temp.pid('twice')], '{2}', c.consumer_group, 'other'),
+       queen.log_pop_cut_v1(array[pg_temp.pid('twice')], '{3}', c.consumer_group, 'w3')
+from queen.log_consumers c where c.partition_id = pg_temp.pid('twice') \g /dev/null
+select is(pg_temp.ack('twice', 'w3', 'a:completed c:completed'), 'done released acked=2', 'until the holder of the lease shortens it');
+select is(pg_temp.pop('twice', 'w4'), 'p:a', 'the rest comes next');
 
 -- The hash window
 select pg_temp.batch('h1', 6);

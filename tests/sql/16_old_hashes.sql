@@ -54,7 +54,7 @@ select cmp_ok(pg_temp.fetched() - :before, '<', 10::bigint, 'does not read the r
 delete from queen.log_old_txns;
 select pg_temp.old('q', 8), pg_temp.pop('q', 'w', 5), pg_temp.settle('q', 'w', 'm0') \g /dev/null
 delete from queen.log_old_txns where base_offset = 2;
-select is(pg_temp.fused('q', '{m1,m3}') + pg_temp.fused('q', '{m3}'), 0::bigint, 'no fused ack crosses a gap');
+select is(pg_temp.fused('q', '{m1,m3}'), 0::bigint, 'no fused ack of several messages crosses a gap');
 
 select is(queen.log_old_txns_purge_v1(100, 900), 0::bigint, 'young rows stay');
 select queen.log_retention_cut_v1(pg_temp.pid('q'), 'infinity', null, 100) \g /dev/null

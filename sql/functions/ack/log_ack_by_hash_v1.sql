@@ -115,7 +115,8 @@ begin
 
     if v_repeat then
         v_lists := v_lists || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, v_row.released_upto);
-        if p_of_transaction and v_row.released_signal = 'dlq' then -- with those of ack_behind_v1
+        -- Add the dead letters of ack_behind_v1.
+        if p_of_transaction and v_row.released_signal = 'dlq' and v_queue.retry_mode is distinct from 'later' then
             v_dead := to_jsonb(array(
                 select encode(item.key, 'hex') from unnest(c_keys, p_statuses, v_offsets) as item (key, status, off)
                 where item.off <= v_row.released_upto

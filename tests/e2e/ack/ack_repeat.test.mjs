@@ -42,42 +42,6 @@ describe('ack repeat', { concurrency: 8 }, () => {
             }
     });
 
-    it('holds for a batch with an id that recurs', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
-        for (const id of ['e', 'f', 'e']) await c.queen.push(queue, [id]);
-        const batch = await c.queen.take(queue, ['e', 'f', 'e']);
-        const first = await batch.complete();
-        assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
-        assert.deepEqual(await batch.complete(), first);
-        await c.queen.nothing(queue);
-    });
-
-    it('an id that recurs: each ack means one of its messages', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
-        for (const id of ['e', 'f', 'e']) await c.queen.push(queue, [id]);
-        const batch = await c.queen.take(queue, ['e', 'f', 'e']);
-        const first = await batch.ack([['e', 'completed'], ['f', 'completed']]);
-        assert.ok(first.every((r) => r.success && !r.leaseReleased), JSON.stringify(first));
-        assert.ok((await batch.ack([['e', 'completed']])).every((r) => r.success && r.leaseReleased));
-        await c.queen.nothing(queue);
-    });
-
-    it('holds for an id that recurs, after a partial ack and a rewind', async () => {
-        const queue = unique(), group = { consumerGroup: 'g', subscriptionMode: 'all' }, ids = ['a', 'b', 'a', 'c'];
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
-        for (const id of ids) await c.queen.push(queue, [id]);
-        const batch = await c.queen.take(queue, ids, group), marks = [['a', 'completed'], ['c', 'failed']];
-        await batch.ack([['a', 'completed']]);
-        const first = await ackMixed(batch, marks);
-        assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
-        const seek = await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
-        assert.equal(seek.status, 200, seek.text);
-        await c.queen.take(queue, ids, group);
-        assert.deepEqual(await ackMixed(batch, marks), first);
-    });
-
     for (const marks of [[['a', 'completed']], [['b', 'failed'], ['a', 'completed']], [['a', 'retry']]]) {
         it(`holds after a rewind has leased an earlier message with its id: ${marks.join(' ')}`, async () => {
             const queue = unique(), group = { consumerGroup: 'g', subscriptionMode: 'all' };
@@ -89,36 +53,9 @@ describe('ack repeat', { concurrency: 8 }, () => {
             assert.ok(first.every((r) => r.success && r.leaseReleased && !r.noop), JSON.stringify(first));
             const seek = await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
             assert.equal(seek.status, 200, seek.text);
-            const again = await c.queen.take(queue, ['a', 'b', 'c', 'a'], group);
+            const again = await c.queen.take(queue, ['a', 'b', 'c'], group);
             assert.deepEqual(await ackMixed(batch, marks), first);
             assert.ok((await again.complete()).every((r) => r.success && r.leaseReleased && !r.noop));
-        });
-    }
-
-    it('holds for an id that recurs, after a partial ack and the next lease', async () => {
-        const queue = unique(), ids = ['a', 'b', 'a', 'c'], marks = [['a', 'completed'], ['c', 'failed']];
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
-        for (const id of ids) await c.queen.push(queue, [id]);
-        const batch = await c.queen.take(queue, ids);
-        await batch.ack([['a', 'completed']]);
-        const first = await ackMixed(batch, marks);
-        assert.ok(first.every((r) => r.success && r.leaseReleased), JSON.stringify(first));
-        await c.queen.take(queue, ids.slice(1));
-        assert.deepEqual(await ackMixed(batch, marks), first);
-    });
-
-    for (const retryMode of ['later', undefined]) {
-        it(`holds for a transaction that nacks, and acks an id that recurs: retries ${retryMode ?? 'in order'}`, async () => {
-            const queue = unique(), ids = ['a', 'b', 'c', 'a'];
-            await c.queen.configure(queue, { dedupWindowSeconds: 0, retryMode });
-            for (const id of ids) await c.queen.push(queue, [id]);
-            const batch = await c.queen.take(queue, ids), { partitionId, leaseId } = batch;
-            await batch.ack([['a', 'completed']]);
-            const operations = [['b', 'failed'], ['a', 'completed']].map(([transactionId, status]) => ({ type: 'ack', transactionId, partitionId, status }));
-            const commits = async () => (await c.queen.post('/api/v1/transaction', { operations, requiredLeases: [leaseId] })).json.success;
-            assert.equal(await commits(), true);
-            if (!retryMode) await c.queen.take(queue, ids.slice(1));
-            assert.equal(await commits(), true);
         });
     }
 

@@ -20,6 +20,7 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
     let unpatch;
     async function patchFor(entries) {
         await unpatch?.();
+        sides.current.endings = entries.flatMap(({ ends = [] }) => ends);
         unpatch = await sides.current.patch(entries.flatMap(({ patches = [] }) => patches));
     }
     before(async () => {
@@ -33,6 +34,7 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
     async function withSettings(t, env) {
         const current = await sides.current.startHost(startInstance, env);
         t.after(() => current.stop());
+        current.endings = sides.current.endings;
         return { ...sides, current };
     }
 

@@ -6,6 +6,7 @@
  * @property {import('./client.mjs').Step[]} example a program that differs in this way at its last step
  * @property {Record<string, string>} [env] settings with which the current build answers as the release did
  * @property {import('./side.mjs').Patch[]} [patches] take this one change out of the current build's SQL
+ * @property {(exchange: import('./lockstep.mjs').Exchange) => boolean} [ends] whether the program must end at this step
  */
 
 const DEAD_IN_G = [
@@ -50,5 +51,56 @@ export const ADMITTED = [
             ['configure_v2', /'options', \(/, `'options', ${enforceOf("v_new ->> 'profile'")} || (`],
             ['queue_get_v1', /'options', \(select json_/, `'options', ${enforceOf('q.profile')} || (select jsonb_`],
         ],
+    },
+    {
+        changelog: 'A leased batch ends before a repeated `transactionId`',
+        example: [
+            { do: 'configure', queue: 'q', options: { dedupWindowSeconds: 0 } },
+            { do: 'push', items: [{ queue: 'q', id: 'm1' }] },
+            { do: 'push', items: [{ queue: 'q', id: 'm1' }] },
+            { do: 'pop', queue: 'q' },
+        ],
+        ends({ released: { body, warnings } }) {
+            const leased = ((body?.next ?? body)?.messages ?? []).filter(({ leaseId }) => leaseId);
+            const names = new Set(leased.map(({ partitionId, transactionId }) => `${partitionId} ${transactionId}`));
+            return names.size < leased.length || warnings.includes('several open messages have its transactionId');
+        },
+    },
+    {
+        changelog: 'rolled back if it completes a message behind one that will be retried',
+        example: [
+            { do: 'push', items: [{ queue: 'q', id: 'm1' }, { queue: 'q', id: 'm2' }] },
+            { do: 'pop', queue: 'q' },
+            { do: 'transaction', acks: [{ queue: 'q', id: 'm1', status: 'failed' }, { queue: 'q', id: 'm2' }], items: [{ queue: 'r', id: 'm3' }] },
+        ],
+        patches: [
+            ['log_ack_by_hash_v1', /if p_of_transaction and \(/, 'if false and ('],
+            ['transaction_ack_v2', /v_answer \? 'redeliveredHashes'/, 'false'],
+        ],
+    },
+    {
+        changelog: 'With `retryLimit` 0, autopilot delivers single messages',
+        example: [
+            { do: 'configure', queue: 'q', options: { retryLimit: 0 } },
+            { do: 'push', items: [{ queue: 'q', id: 'm1' }, { queue: 'q', id: 'm2' }] },
+            { do: 'pop', queue: 'q', autopilot: true },
+        ],
+        patches: [
+            ['batch_dies_whole_v1', /retry_limit = 0/, "retry_limit = 0 and p_queue.retry_mode = 'later'"],
+            ['log_pop_serve_v1', / and not p_auto_ack\[u\.claim\]\) end as sizing/, ') end as sizing'],
+        ],
+    },
+    {
+        changelog: 'A delayed push also postpones a message that was postponed before',
+        example: [
+            { do: 'configure', queue: 'q', options: { dedupWindowSeconds: 5400 } },
+            { do: 'push', items: [{ queue: 'q', id: 'm1' }] },
+            { do: 'pop', queue: 'q', autoAck: true },
+            { do: 'push', items: [{ queue: 'q', id: 'm1', delaySeconds: 1800 }] },
+            { do: 'pass', hours: 1 },
+            { do: 'pop', queue: 'q', autoAck: true },
+            { do: 'push', items: [{ queue: 'q', id: 'm1', delaySeconds: 1800 }] },
+        ],
+        patches: [['push_receipt_v1', / and r\.postponed is not true/, '']],
     },
 ];

@@ -18,6 +18,9 @@ const MOST_ATTEMPTS = 10;
  */
 
 export class Side {
+    /** The `ends` of the admitted differences. @type {((exchange: import('./lockstep.mjs').Exchange) => boolean)[]} */
+    endings = [];
+
     /** @param {Instance} instance @param {Instance} database the instance that runs its PostgreSQL */
     constructor(instance, database = instance) {
         this.instance = instance;
