@@ -150,19 +150,6 @@ describe('an old backlog', { concurrency: 4 }, () => {
         assert.equal((await c.queen.dlq({ queue })).json.messages[0].transactionId, 'c');
     });
 
-    it('knows a repeat after retention has deleted the acked part of its batch', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
-        await c.queen.push(queue, ['a']);
-        await makeOld(c.instance, queue);
-        await c.queen.push(queue, ['b', 'a']);
-        const batch = await c.queen.take(queue, ['a', 'b', 'a']);
-        await ack(batch, 'a');
-        await deleteRebuiltHashes(c.instance, batch);
-        await deleteOld(c, queue);
-        assert.equal(await ack(batch, 'a'), 'noop');
-    });
-
     it("is deleted without a lock that conflicts with a cursor's foreign key check", async () => {
         const queue = await old();
         const release = await hold(c.instance, lockPartitionsSql(queue, { mode: 'key share' }));

@@ -74,8 +74,10 @@ describe('push dedup', { concurrency: 4 }, () => {
         await c.queen.configure(queue, { dedupWindowSeconds: 0 });
         await c.queen.push(queue, ['a']);
         await c.queen.push(queue, ['a', 'b']);
-        const batch = await c.queen.take(queue, ['a', 'a', 'b']);
-        assert.equal(new Set(batch.messages.map((m) => m.id)).size, 3);
+        const first = await c.queen.take(queue, ['a']);
+        await first.complete();
+        const batch = await c.queen.take(queue, ['a', 'b']);
+        assert.notEqual(batch.messages[0].id, first.messages[0].id);
         assert.equal((await batch.ack([['b', 'completed']]))[0].success, true);
         await c.queen.nothing(queue);
     });
@@ -98,7 +100,7 @@ describe('push dedup', { concurrency: 4 }, () => {
             assert.deepEqual([json[0].status, json[0].message_id], ['duplicate', first[0].message_id]);
             return undefined;
         }, 'the id is accepted again');
-        const batch = await c.queen.take(queue, ['a', 'a']);
+        const batch = await c.queen.take(queue, ['a', 'a'], { autoAck: true });
         assert.deepEqual(batch.messages.map((m) => m.id), [first[0].message_id, second[0].message_id]);
         const age = Date.parse(batch.messages[1].createdAt) - Date.parse(batch.messages[0].createdAt);
         assert.ok(age >= 2000, `accepted again after ${age} ms`);

@@ -168,7 +168,7 @@ describe('transaction', () => {
             await c.queen.configure(queue, { dedupWindowSeconds: 0 });
             await committed({ operations: [pushOp(queue, 'a')] });
             await committed({ operations: [pushOp(queue, 'a')] });
-            await c.queen.take(queue, ['a', 'a'], { batch: 10 });
+            await c.queen.take(queue, ['a', 'a'], { batch: 10, autoAck: true });
         });
 
         it('what a transaction pushed is a duplicate for pushes, and the other way round', async () => {
@@ -296,7 +296,7 @@ describe('transaction', () => {
             assert.deepEqual(dlq.json.messages.map((m) => [m.transactionId, m.errorMessage]), [['b', 'poisoned']]);
             assert.ok(dlq.text.includes('{"n":1.0,"u":"\\u0000"}'), dlq.text);
             await c.queen.take(target, ['x']);
-            await c.queen.take(queue, ['c'], { batch: 10 });
+            await c.queen.nothing(queue);
         });
 
         it('an exhausted budget dead-letters, or drops when dead-lettering is off', async () => {

@@ -54,7 +54,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
                 const queue = unique();
                 await c.queen.configure(queue, { dedupWindowSeconds: 0 });
                 for (const id of ids) await c.queen.push(queue, [id]);
-                const batch = await c.queen.take(queue, ids);
+                const batch = await c.queen.take(queue, [...new Set(ids)]);
                 const results = await Promise.all([c, far, c, far].map((host) => run(batch, host)));
                 assert.deepEqual(results.sort(), ['ack_rejected', 'ack_rejected', 'ack_rejected', true]);
                 await assertSteps(batch, 1);

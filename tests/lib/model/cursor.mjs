@@ -56,6 +56,12 @@ export class Cursor {
         return this.liveLease ? Math.max(this.batch.end - this.head, 0) : 0;
     }
 
+    /* Whether a batch may end before a repeated id. */
+    get repeatsId() {
+        const ids = this.log.messages.slice(this.head).map(({ id }) => id);
+        return new Set(ids).size < ids.length;
+    }
+
     /* Whether maxDeliveries may limit the next pop to one message. */
     get suspectsPoison() {
         return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);

@@ -127,7 +127,7 @@ async function popAll(t, cursors) {
 /* Asks for more than a group's limits admit. The server chooses the partitions, so only the amount is compared, and positions then undo the choice. */
 export async function contend(t) {
     const ready = ({ group }) => t.model.cursorsOf(group).filter(({ state }) => state === 'ready');
-    const flow = t.random.pick(t.model.flows.filter((one) => one.leavesChoice(ready(one), Infinity) && !ready(one).some((cursor) => cursor.suspectsPoison)));
+    const flow = t.random.pick(t.model.flows.filter((one) => one.leavesChoice(ready(one), Infinity) && !ready(one).some((cursor) => cursor.suspectsPoison || cursor.repeatsId)));
     if (!flow) return false;
     const cursors = ready(flow);
     const hasOneLimit = flow.places === Infinity || flow.room === Infinity;
