@@ -700,7 +700,8 @@ paths:
         | Batches take less than a second | Doubles the partitions, up to 64, but never beyond the consumer's share of those that are ready |
         | Batches take longer | Gives the next pop about a second of work, and at least one partition |
         | The consumer acks | Renews the lease in all its partitions. It expires `leaseTime` after the last ack, or up to a second later. |
-        | A message fails | Delivers the rest of that partition's batch one message at a time. Unless `retryLimit` is 0, only a message that keeps failing becomes a dead letter. |
+        | A message fails | Delivers the rest of that partition's batch one message at a time. Only a message that keeps failing becomes a dead letter. |
+        | `retryLimit` is 0 | Delivers one message at a time, unless the pop has `autoAck`. |
         | A lease expires | Delivers one message, then doubles the batch up to what the consumer finishes in two thirds of the lease. Each partition learns this by itself. |
 
         - A `batch` or `partitions` that the pop sets is kept. With both set, none of these rules applies.

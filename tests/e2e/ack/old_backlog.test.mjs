@@ -8,7 +8,6 @@ import { storedCursors } from '../../lib/internals/cursors.mjs';
 import { storeOptions } from '../../lib/internals/host_knowledge.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { damageSegments, repeatSegment } from '../../lib/internals/segments.mjs';
-import { deleteRebuiltHashes } from '../../lib/internals/txns.mjs';
 import { deleteOld, expireLeases, makeOld } from '../../lib/old_queue.mjs';
 import { ackMixed } from '../../lib/mixed_acks.mjs';
 import { Batch, ERROR_COMMITTED, ERROR_UNRESOLVABLE, unique, useQueen } from '../../lib/queen.mjs';

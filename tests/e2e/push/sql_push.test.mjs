@@ -88,7 +88,7 @@ describe('push from SQL', () => {
             await c.queen.push(queue, ['a']);
             await app(push(queue, ...'babc'));
             await drained();
-            await c.queen.take(queue, [...stored]);
+            await c.queen.take(queue, [...stored], { autoAck: true });
             const again = await c.queen.pushItems([{ queue, payload: 1, transactionId: 'c' }]);
             assert.equal(again.json[0].status, dedupWindowSeconds ? 'duplicate' : 'queued');
         });

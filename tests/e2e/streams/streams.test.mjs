@@ -578,3 +578,12 @@ describe('on an instance of its own', () => {
         await queen.nothing(queue);
     });
 });
+
+it('a cycle commits only the messages before a repeated id, which its pop has returned', async () => {
+    const s = await stream();
+    await c.queen.configure(s.queue, { dedupWindowSeconds: 0 });
+    for (const id of 'aba') await c.queen.push(s.queue, [id]);
+    s.batch = await pop(s, ['a', 'b']);
+    assert.equal((await post(cycle(s))).json.success, true);
+    await pop(s, ['a']);
+});
