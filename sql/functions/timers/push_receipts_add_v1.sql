@@ -2,7 +2,8 @@
 -- duplicate.
 --
 -- Parameters: p_queues, p_digests (from push_digest_v1), p_message_ids,
---                 p_undelayed_hashes, p_partitions, p_hashes, p_postponed  aligned; the queues exist
+--                 p_undelayed_hashes, p_partitions, p_hashes, p_postponed  aligned;
+--                 the queues exist
 -- Algorithm:  a receipt is kept for at least 10 minutes, so that a worker's retry finds its own
 --             message without a dedup window.
 -- Tables:     queues (read), push_receipts (insert, update)

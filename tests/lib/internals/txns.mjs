@@ -10,9 +10,6 @@ export const purgeHashes = (instance, scope, below) => instance.psql(`with purge
 /* Deletes the hashes, and leaves their partitions unaware of it. */
 export const deleteHashes = (instance, scope) => instance.psql(`delete from queen.log_txns where partition_id in ${partitionsOf(scope)}`);
 
-/* Deletes the hashes that were rebuilt for the delivery of old messages. */
-export const deleteRebuiltHashes = (instance, scope) => instance.psql(`delete from queen.log_old_txns where partition_id in ${partitionsOf(scope)}`);
-
 /* How many rows of hashes were rebuilt, in all queues. */
 export const rebuiltHashRows = async (instance) => Number(await instance.psql('select count(*) from queen.log_old_txns'));
 

@@ -106,7 +106,7 @@ function addPassed(cursor, { lease, expiresAt }, from, end, marks) {
 }
 
 /* An ended lease changes nothing. A repeat of the cursor's last release is answered like the original. */
-function lateAck({ queue, log, released }, lease, marks) {
+function lateAck({ queue, released }, lease, marks) {
     if (released?.lease === lease) {
         requireRemembered(released.view, marks, false);
         const plan = resolve(released.view, marks);
