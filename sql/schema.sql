@@ -66,6 +66,7 @@ create table queen.queues (
     reads_start text,                                 -- now or all
     reads_dedup_by text,                              -- transactionId or message; NULL = only a taken id is extended. It outlasts reads_from.
     retention_bytes bigint,                           -- of its segments; 0 = no limit
+    later_by_default boolean,                         -- its retry_mode is that of the profile before 2.0.0, and no call has named it since
     primary key (id),
     unique (name)
 );
@@ -398,6 +399,8 @@ create table queen.log_consumers (
     yielded_at timestamptz,                          -- when a job cursor last let another partition of its queue go first
     shelved boolean,                                 -- its rows in log_work may be shelved
     consumption consumption,                         -- the last ack, where released_at does not tell it
+    retry_offset bigint,                             -- of the last message that was nacked in order in a job queue
+    retry_hash bytea,                                -- of its transaction id
     primary key (partition_id, consumer_group, generation)
 );
 

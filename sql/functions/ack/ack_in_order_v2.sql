@@ -131,6 +131,14 @@ begin
                 then coalesce(p_errors ->> (p_signal.hashes ->> 0), p_errors ->> '')
         end,
         p_now, v_pause);
+    if p_queue.lease_scope = 'message'
+        and (p_signal.status = 'failed' or v_pause > '0')
+        and not p_row.lease_conflated
+    then
+        perform queen.ack_retry_note_v1(
+            p_row, p_signal.offset,
+            queen.ack_is_unstarted_v1(p_errors, p_signal.hashes ->> 0, p_signal.status) is true);
+    end if;
     return p_result || jsonb_build_object('leaseReleased', true);
 end
 $$;

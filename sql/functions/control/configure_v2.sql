@@ -19,6 +19,8 @@
 --             object has them too: clients always send them, also when nobody set them. So in a
 --             merge an empty one removes only the label that the name gives. A value of
 --             the wrong type or range is refused with SQLSTATE 22023; nothing is written.
+--             A job queue from before 2.0.0 keeps retryMode "later" as its default until a call
+--             names that option.
 --             A profile supplies other defaults. When it changes, options at their old default take
 --             the new one.
 --             A job queue of 0.4.0 keeps that release's profile until a call turns spread off.
@@ -61,6 +63,7 @@ declare
     v_defaults jsonb;
     v_old_defaults jsonb;
     v_spreads boolean;
+    v_later boolean;
     v_dormant boolean;
     v_id uuid;
     v_is_new boolean;
@@ -105,14 +108,18 @@ begin
             else queen.configure_meant_v1(v_options, v_profile #>> '{}')
         end || jsonb_build_object('profile', v_profile);
     v_spreads := (v_old ->> 'profile' = 'jobs' and v_old -> 'lease_scope' = 'null') is true;
-    v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads);
+    v_later := v_old_row.later_by_default;
+    v_old_defaults := queen.profile_defaults_v1(v_old ->> 'profile', v_spreads, v_later);
+    if v_options ? 'retryMode' or v_profile #>> '{}' is distinct from 'jobs' then
+        v_later := null;
+    end if;
     if v_profile #>> '{}' = 'jobs'
         and (v_options -> 'spread' = 'null' or v_spreads and v_options -> 'spread' in ('0', '"0"'))
     then
         v_spreads := false;
         v_options := '{"leaseScope": null}' || v_options;
     end if;
-    v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads);
+    v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads, v_later);
     v_options := queen.reader_options_meant_v1(
         v_old_row, v_options, p_checked, v_defaults,
         case when not p_literal then queen.configure_client_defaults_v1(v_sent) end);
@@ -183,13 +190,14 @@ begin
         execute format(
                 'update queen.queues set (%1$s) = '
                 '(select %1$s from jsonb_populate_record(null::queen.queues, $1)),'
-                ' unconfigured = null where id = $2',
+                ' unconfigured = null, later_by_default = $3 where id = $2',
                 (
                     select string_agg(quote_ident(spec.col), ', ')
                     from queen.queue_options_v1() as spec
                 ))
             using v_new,
-            v_id;
+            v_id,
+            v_later;
         perform queen.queue_change_add_v1(p_queue)
         where queen.configure_is_listed_v1(v_old_row, v_new_row, v_is_new);
         perform queen.reader_configured_v1(v_old_row, v_new_row);

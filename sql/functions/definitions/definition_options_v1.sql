@@ -21,7 +21,8 @@ as $$
                         when o.is_label
                             then to_jsonb(queen.queue_default_label_v1(p_queue.name, o.option))
                         else coalesce(
-                                queen.profile_defaults_v1(p_queue.profile) -> o.col,
+                                queen.profile_defaults_v1(
+                                    p_queue.profile, p_later => p_queue.later_by_default) -> o.col,
                                 o.unset_value, o.default_value)
                     end as standard
          ) as v

@@ -4,8 +4,8 @@
 --             p_limit  of job_counts_cut_v1; NULL = none
 --             p_held_apart  the caller counts the held jobs. For SQS they are scheduled ones.
 -- Returns:    at_least  the states whose counts the limit has cut short. completed is then NULL.
--- Algorithm:  ready, running and retrying are the figures of queue_depth_v1. Whatever is stored and
---             in no other state is completed.
+-- Algorithm:  ready, running and retrying are the figures of queue_depth_v1, but the message of
+--             job_pausing_v1 is retrying. Whatever is stored and in no other state is completed.
 --             A replay whose original is gone is the only job with a row that is not stored.
 -- Tables:     cancelled_timers, log_jobs, those of queue_idle_v1, partition_load_v2 and the job
 --             functions called (read)
@@ -65,8 +65,9 @@ begin
                0 as retrying
         from queen.queue_idle_v1(p_queue_id, c_name) as idle
         union all
-        select partition_load.total, partition_load.pending, partition_load.ready,
-               partition_load.processing, partition_load.retrying
+        select partition_load.total, partition_load.pending,
+               greatest(partition_load.ready - partition_load.pausing, 0),
+               partition_load.processing, partition_load.retrying + partition_load.pausing
         from (
                  select active.id
                  from queen.log_active_v1(p_queue_id) as active

@@ -177,8 +177,20 @@ begin
         v_until := v_since;
     end loop;
 
-    -- 6. Look for a first delivery from a row of an ordered partition. Step 3 leaves these out,
-    -- because they take a look at every cursor that has work.
+    -- 6. Look in the ordered partitions for a retry without a row, and then for a first delivery
+    -- from a row. Step 3 leaves these out, because they take a look at every cursor that has work.
+    select 'log', consumer.partition_id, consumer.retry_offset
+    into source, id, number
+    from queen.log_listed_v1(p_group.queue_id, p_group.id) as listed,
+         queen.log_cursor_v1(listed.partition_id, p_group.consumer_group) as consumer
+    where p_offset is null
+      and p_partition = ''
+      and consumer.retry_hash = p_hash
+      and consumer.retry_offset > consumer.committed
+    limit 1;
+    if found then
+        return;
+    end if;
     select 'log', job.partition_id, job."offset"
     into source, id, number
     from queen.log_listed_v1(p_group.queue_id, p_group.id) as listed,

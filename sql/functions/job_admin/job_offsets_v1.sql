@@ -38,15 +38,19 @@ declare
             when p_state in ('scheduled', 'ready')
                 then queen.job_due_upto_v1(p_group.queue_id, p_partition_id, p_now)
         end);
+    c_pausing constant bigint :=
+        queen.job_pausing_v1(v_position.cursor, v_position.committed, p_now);
     v_low bigint := case p_state
         when 'completed' then v_position.first
         when 'running' then v_position.committed + 1
-        when 'ready' then v_position.leased + 1
+        when 'retrying' then c_pausing
+        when 'ready' then greatest(v_position.leased, c_pausing) + 1
         when 'scheduled' then greatest(v_position.leased, c_due) + 1
     end;
     v_high bigint := case p_state
         when 'completed' then v_position.committed
         when 'running' then v_position.leased
+        when 'retrying' then c_pausing
         when 'ready' then c_due
         else v_position.last
     end;

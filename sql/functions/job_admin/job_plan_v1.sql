@@ -43,6 +43,8 @@ begin
     elsif p_state = 'held' then
         jobs := queen.job_held_v1(
             (select q.name from queen.queues q where q.id = p_queue_id), null);
+    elsif p_state = 'retrying' then
+        jobs := (queen.job_counts_v1(p_queue_id, p_group)).retrying;
     elsif p_state = 'dead' and p_cause <> '' then
         select *
         into jobs, skipped

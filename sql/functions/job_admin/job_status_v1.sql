@@ -117,6 +117,8 @@ begin
         -- 3c. The cursor, for a message ahead of it.
         state := case
             when p_number <= v_position.leased then 'running'
+            when p_number = queen.job_pausing_v1(v_cursor, v_position.committed, p_now)
+                then 'retrying'
             when p_number <= v_position.last then 'ready'
         end;
         attempts :=
@@ -128,6 +130,8 @@ begin
         if state = 'running' then
             select v_cursor.lease_acquired_at, v_cursor.lease_expires_at
             into started_at, lease_expires_at;
+        elsif state = 'retrying' then
+            run_at := v_cursor.released_at;
         end if;
         if state = 'ready' and p_number > queen.job_due_upto_v1(p_group.queue_id, p_id, p_now) then
             select 'scheduled', head.created_at + make_interval(secs => queue.delayed_processing)
@@ -169,7 +173,8 @@ begin
 
     -- 4. Decide whether a cancel would apply to the job.
     can_cancel :=
-        (state in ('ready', 'retrying') and v_job.due_at is not null)
+        state = 'retrying'
+        or (state = 'ready' and v_job.due_at is not null)
         or (state in ('scheduled', 'ready', 'running')
             and queen.job_cursor_is_v1(p_id, p_group.consumer_group));
 end

@@ -63,8 +63,8 @@ begin
         from queen.job_position_v1(v_group, c_jobs, now()) as position;
     end if;
 
-    -- 3. Read the next places, and choose those to change. In an ordered partition, only a message
-    -- with a row is chosen.
+    -- 3. Read the next places, and choose those to change. In an ordered partition, only a retry or
+    -- a message with a row is chosen.
     select count(*) as seen,
            array_agg(place.id order by place.ord) filter (where choice.wanted) as ids,
            array_agg(place.number order by place.ord) filter (where choice.wanted) as numbers,
@@ -82,6 +82,7 @@ begin
                     from queen.job_timer_v1(p_queue_id, place.id, place.number) as timer
                 )
             when place.id = c_jobs then place.number <= v_last
+            when p_state = 'retrying' then true
             else exists (select from queen.job_row_v1(v_group.id, place.id, place.number))
         end as wanted
         offset 0

@@ -14,6 +14,7 @@
 --             retrying    with a retry that waits
 --             ready       pending, and neither processing nor only waiting
 --             open        with an open row
+--             pausing     cursors in a retry pause; their first messages count as ready
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1,
 --             cursor_is_absent_v1 and job_figures_v1 (read)
 -- Locks:      none
@@ -39,7 +40,8 @@ returns table (
     retrying bigint,
     ready bigint,
     open bigint,
-    pushed bigint
+    pushed bigint,
+    pausing bigint
 )
 language sql stable
 as $$
@@ -76,7 +78,8 @@ as $$
            coalesce(jobs.retrying, 0) as retrying,
            greatest(backlog.pending - backlog.processing - coalesce(jobs.waiting, 0), 0) as ready,
            coalesce(jobs.open, 0) as open,
-           part.last_offset + 1 - coalesce(part.resumed_offset, part.first_offset, 0) as pushed
+           part.last_offset + 1 - coalesce(part.resumed_offset, part.first_offset, 0) as pushed,
+           cursors.pausing
     from queen.log_partition_v1(p_partition_id) as part
     -- 1. Find where the log starts. What a clear has yet to delete counts as gone.
     cross join lateral (
@@ -100,6 +103,11 @@ as $$
                array_agg(consumer.group_id) as group_ids,
                array_agg(greatest(consumer.committed + 1, retained.log_start)) as heads,
                array_agg((consumer.cursor).jobs_floor) as floors,
+               count(
+                   (
+                       select hold.paused_until
+                       from queen.claim_hold_v1(consumer.cursor, statement_timestamp()) as hold
+                   )) as pausing,
                count((consumer.cursor).jobs_floor) > 0 as has_rows
         from queen.log_cursors_v1(row(part.*)) as consumer
         where case

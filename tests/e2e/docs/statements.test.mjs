@@ -18,21 +18,6 @@ describe('as the manual says,', { concurrency: true }, () => {
         return queue;
     }
 
-    /** A job queue with a named partition, whose first message waits an hour for its retry. */
-    async function afterFailure(options = {}) {
-        const queue = await jobQueue({ retryDelay: 3600000, ...options });
-        await c.queen.push(queue, ['first', 'second'], 'ada');
-        const batch = await c.queen.take(queue, ['first'], ONE);
-        await c.queen.nothing(queue, ONE);
-        await batch.ack([['first', 'failed']]);
-        return queue;
-    }
-
-    it('a failed message in a named partition of a job queue is overtaken, unless the order is strict', async () => {
-        await c.queen.take(await afterFailure(), ['second'], ONE);
-        await c.queen.nothing(await afterFailure({ retryMode: quoted('docs/job-rules.md', /For strict order, set `retryMode: "(\w+)"`/) }), ONE);
-    });
-
     for (const [page, pattern] of /** @type {const} */ ([
         ['docs/jobs.md', /After a fix, `queenctl (.+?)`/],
         ['docs/tools.md', /queenctl (dlq replay orders)/],

@@ -116,7 +116,7 @@ describe('a position on a job queue', { concurrency: 4 }, () => {
 describe('a position after a retry keeps the retry and its metadata', { concurrency: 4 }, () => {
     for (const [lease, named] of [['live', true], ['live', false], ['expired', false], ['absent', false]]) {
         it(`if its lease is ${lease} and ${named ? 'required' : 'not named'}`, async () => {
-            const queue = await jobQueue(c.queen, []);
+            const queue = await jobQueue(c.queen, [], { retryMode: 'later' });
             await c.queen.push(queue, ['m0', 'm1'], 'named');
             const { messages } = await take(queue, ['m0', 'm1']);
             await c.queen.ackBatch([ackOf(messages[0], 'failed'), ackOf(messages[1], 'completed')], 'a');

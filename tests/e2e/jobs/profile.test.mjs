@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { configureAsReleased } from '../../lib/internals/released_jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
-const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryMode: 'later', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
+const JOBS = { profile: 'jobs', leaseScope: 'message', spread: 0, retryScope: 'message', retryBackoff: 10, retryDelayMax: 3600000, maxDeliveries: 3,
     retentionEnabled: true, completedRetentionSeconds: 604800 };
 const CREATE = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0,
     completedRetentionSeconds: 0, encryptionEnabled: false };

@@ -8,7 +8,7 @@ import { finish } from '../ctl/program.mjs';
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
 const B = { consumerGroup: 'b', subscriptionMode: 'all' };
 const WAITS = { retryDelay: 1000 * HOUR };
-const KINDS = { 'a job queue': {}, 'an ordered partition': { leaseScope: 'partition' } };
+const KINDS = { 'a job queue': {}, 'an ordered partition': { leaseScope: 'partition', retryMode: 'later' } };
 
 const c = useQueen();
 

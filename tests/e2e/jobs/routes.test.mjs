@@ -221,7 +221,7 @@ describe('looking at jobs', { concurrency: 4 }, () => {
     });
 
     it('includes named partitions, whose retries can be cancelled and run', async () => {
-        const [queue, jobs] = await make([]);
+        const [queue, jobs] = await make([], { retryMode: 'later' });
         await c.queen.push(queue, ['r1', 'r2', 'held', 'next'], 'user');
         for (const id of ['r1', 'r2']) await postpone(queue, [id]);
         const batch = await c.queen.take(queue, ['held'], { ...A, batch: 1 });

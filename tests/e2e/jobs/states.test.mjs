@@ -111,7 +111,7 @@ describe('a message comes again', { concurrency: 4 }, () => {
     const senders = { alone: (timers) => post('timers', timers), 'in a transaction': (timers) => post('transaction', { timers }) };
     for (const [name, send] of Object.entries(senders)) {
         it(`only to its own group if the timer of its retry is rescheduled ${name}`, async () => {
-            const queue = await jobQueue(c.queen, []);
+            const queue = await jobQueue(c.queen, [], { retryMode: 'later' });
             await c.queen.push(queue, ['x'], 'named');
             await (await c.queen.take(queue, ['x'], B)).complete();
             await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']], { delaySeconds: HOUR });

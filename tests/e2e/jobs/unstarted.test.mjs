@@ -31,7 +31,7 @@ const ROUTES = {
 const KINDS = {
     'a job': () => jobQueueWith({}),
     'a job in a flow': () => jobQueueWith({ flow: { key: unique(), concurrency: 1 } }),
-    'a job in a named partition': () => jobQueueWith({ partition: 'named' }),
+    'a job in a named partition': () => jobQueueWith({ partition: 'named' }, { retryMode: 'later' }),
     'a message that is retried in order': () => jobQueueWith({ partition: 'named' }, { retryMode: 'inOrder' }),
 };
 

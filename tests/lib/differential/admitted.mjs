@@ -103,4 +103,16 @@ export const ADMITTED = [
         ],
         patches: [['push_receipt_v1', / and r\.postponed is not true/, '']],
     },
+    {
+        changelog: 'named partitions of a new job queue keep their order',
+        example: [{ do: 'configure', queue: 'q', options: { profile: 'jobs' } }],
+        patches: [
+            ['profile_defaults_v1', /"retry_scope": "message"/, '"retry_mode": "later"'],
+            ['job_pause_v1', / or p_queue.profile = 'jobs'/, ''],
+            ['retry_is_alone_v1', /p_queue.lease_scope = 'message'/, 'false'],
+            ['ack_in_order_v2', /p_queue.lease_scope = 'message'/, 'false'],
+            ['job_pausing_v1', /hold.paused_until is not null/, 'false'],
+            ['partition_load_v2', /cursors.pausing/, '0::bigint'],
+        ],
+    },
 ];

@@ -28,3 +28,7 @@ export const countLeftovers = async (instance) => Number(await instance.psql(`se
     (select count(*) from queen.log_timers where starts_with(timer_key, '__RETRY_'))
     + (select count(*) from queen.log_segments s where not exists (select from queen.log_catalog k where k.id = s.partition_id)
        and not exists (select from queen.log_deleted_partitions d where d.partition_id = s.partition_id))`));
+
+/* Makes a job queue one that was migrated from a release whose profile had retryMode "later". */
+export const retryLaterAsReleased = (instance, queue) =>
+    instance.psql(`update queen.queues set retry_mode = 'later', later_by_default = true where name = ${literal(queue)}`);

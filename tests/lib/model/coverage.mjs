@@ -80,7 +80,7 @@ const JOB_CASES = {
     expired: ['alone', 'with others'],
     maxDeliveries: ['row given up'],
     extend: ['renewed', 'too late'],
-    cancel: ['a new job', 'a job that comes back', 'a retry'],
+    cancel: ['a new job', 'a job that comes back', 'a retry', 'a retry in order'],
     run: ['a retry'],
     'look-up': ['scheduled', 'ready', 'running', 'retrying', 'completed', 'dead', 'cancelled', 'gone', 'the latest job of an id', 'an earlier job of an id'],
     unique: ['merged', 'stored'].flatMap((result) => ['by a push', 'in a transaction', 'from SQL'].map((way) => `${result} ${way}`)),

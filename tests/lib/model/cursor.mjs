@@ -35,6 +35,11 @@ export class Cursor {
         return this.batch?.expiresAt > this.queue.now ? this.batch.lease : null;
     }
 
+    /* There, a failed message is retried alone, and keeps its attempt. */
+    get isOfJobQueue() {
+        return this.queue.options.leaseScope === 'message';
+    }
+
     get placesTaken() {
         return this.liveLease ? 1 : 0;
     }
@@ -82,7 +87,8 @@ export class Cursor {
         }
         const singly = from < this.expiries.singlyUntil;
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
-        const wanted = this.log.messages.slice(from, from + (singly ? 1 : size));
+        const isJobRetry = this.isOfJobQueue && this.failures.count > 0 && this.failures.offset === from;
+        const wanted = this.log.messages.slice(from, from + (singly || isJobRetry ? 1 : size));
         const messages = wanted.slice(0, this.flow.room);
         if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
         const repeat = autoAck ? -1 : messages.findIndex(({ id, offset }) => this.log.copies(id, from, offset).length > 0);
@@ -167,6 +173,7 @@ export class Cursor {
                 return this.#giveUp(offset, deadLetterQueue);
             }
             this.failures = { count: used + 1, offset, pausedUntil: this.queue.now + this.#pause(used) };
+            if (this.isOfJobQueue && offset === this.next && offset > this.lastBatch?.from) this.lastBatch = { ...this.lastBatch, from: offset, attempt: 1 };
             this.lastPauseEnd = this.failures.pausedUntil;
             this.forgetDeletedFailure();
         }

@@ -48,6 +48,8 @@ static struct pop_delivery unpack_delivery(const struct unpacking *p, int row, i
         d.lease = pop_call_lease(call);
     if (!pg_is_null(r, row, POP_LAST_ERROR))
         d.last_error = pg_get_bytes(r, row, POP_LAST_ERROR);
+    else if (!pg_is_null(r, row, POP_RETRY_ERROR))
+        d.last_error = pg_get_bytes(r, row, POP_RETRY_ERROR);
     size_t known = pg_is_null(r, row, POP_EXPIRIES) ? 0 : pg_array_length(r, row, POP_EXPIRIES);
     for (size_t i = 1; i < known; i++)
         d.attempt -= pg_array_int(r, row, POP_EXPIRIES, i) < offset;

@@ -15,6 +15,16 @@ async function leased(queue, ids) {
 }
 
 export const FORMAT_12 = {
+    async 'a job queue whose named partitions retry later by default'() {
+        await queen.configure('overtaking', { profile: 'jobs', retryDelay: 3600000 });
+        await queen.push('overtaking', ['a', 'b'], 'ada');
+        return async () => {
+            await queen.configure('overtaking', { profile: 'jobs', retryDelay: 3600000 }, { mode: 'replace' });
+            await post('/api/v1/ack', ackOf((await pop('overtaking'))[0], { status: 'failed' }));
+            assert.deepEqual((await pop('overtaking')).map(({ transactionId }) => transactionId), ['b']);
+        };
+    },
+
     async 'dedupBy, the ids of its copies, and the counts of a reader'() {
         await queen.configure('apart.source');
         await queen.configure('apart.copies', { from: 'apart.source', dedupBy: 'message' });

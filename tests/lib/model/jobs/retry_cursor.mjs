@@ -15,6 +15,11 @@ export class RetryCursor extends Cursor {
         return this.queue.options.retryMode !== 'later';
     }
 
+    /* The message that is retrying without a row, because the partition pauses before it. */
+    get pausing() {
+        return this.state === 'retry_pause' ? this.log.messages[this.head] : undefined;
+    }
+
     /* A retry waits until an earlier delivery has run its course. */
     get isUnderWay() {
         return this.head < this.log.end && (this.batch !== null || this.lastBatch?.from >= this.next);

@@ -10,23 +10,26 @@ const jobsPath = (t) => `/jobs/${t.queue}`;
 /* The rows of a cursor and its new messages, with their states. */
 function openJobs(cursor) {
     const rows = [...cursor.rows.all.values()].map((row) => ({ cursor, row, offset: row.offset, id: row.id, state: cursor.rows.stateOf(row) }));
+    if (cursor.pausing) rows.push({ cursor, offset: cursor.head, id: cursor.pausing.id, state: 'retrying', isPausing: true });
     return [...rows, ...(cursor.fresh ?? []).map(({ offset, id }) => ({ cursor, offset, id, state: stateOf(cursor, offset) }))];
 }
 
 function cancelInModel({ model }, jobs) {
     if (model.options.completedRetentionSeconds > 0 && jobs.some(({ row }) => !row)) throw new Unspecified('a row that an empty pop may pass');
-    for (const { cursor, row, offset, state } of jobs) {
+    for (const { cursor, row, offset, state, isPausing } of jobs) {
+        if (isPausing) cursor.completeBefore(offset + 1);
         if (row) cursor.rows.record(row, state === 'running' ? 'cancelled' : undefined);
         Object.assign(row ?? cursor.rows.add(offset), { dueAt: Infinity, endedAt: model.now, leased: false, stopped: state === 'running' });
         model.settleLetters({ cursor, offset });
         cursor.settle?.();
-        model.saw(`cancel: ${!row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
+        model.saw(`cancel: ${isPausing ? 'a retry in order' : !row ? 'a new job' : cursor instanceof JobCursor ? 'a job that comes back' : 'a retry'}`);
     }
 }
 
 function runInModel({ model }, jobs) {
     for (const { cursor, row } of jobs) {
-        row.dueAt = model.now;
+        if (row) row.dueAt = model.now;
+        else cursor.failures = { ...cursor.failures, pausedUntil: 0 };
         cursor.settle?.();
     }
     if (jobs.length > 0) model.saw('run: a retry');
@@ -91,7 +94,7 @@ export async function actOnScheduled(t) {
 export async function countJobs(t) {
     const { model } = t, group = t.random.pick(GROUPS), cursors = model.cursorsOf(group);
     const sum = (count) => cursors.reduce((total, cursor) => total + count(cursor), 0);
-    const inState = (state) => sum((cursor) => openJobs(cursor).filter((job) => job.state === state).length);
+    const inState = (state) => sum((cursor) => openJobs(cursor).filter((job) => job.state === state && !job.isPausing).length);
     const inOrder = (cursor) => (cursor instanceof JobCursor ? 0 : cursor.log.end - cursor.head);
     const delayed = sum((cursor) => (cursor instanceof JobCursor ? 0 : inOrder(cursor) - cursor.releasedCount)) + inState('scheduled');
     const pending = inState('scheduled') + inState('ready') + inState('running') + inState('retrying') + sum(inOrder);
@@ -100,5 +103,6 @@ export async function countJobs(t) {
     t.expect(`open, pending, running and scheduled for ${group}`, [counts.ready + counts.running + counts.retrying, depth.pending, counts.running, counts.scheduled],
         [pending - delayed, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)),
             delayed + (model.scheduled ? 1 : 0) + model.keys.delayed.length]);
+    t.expect(`retries of ${group}`, counts.retrying, inState('retrying') + sum((cursor) => (cursor.pausing ? 1 : 0)));
     t.expect('held jobs, in the counts and the depth', [counts.held ?? 0, depth.held ?? 0], [model.keys.held.length, model.keys.held.length]);
 }

@@ -1,0 +1,15 @@
+-- job_pausing_v1: the message that waits for its retry at the front of an ordered cursor. It is
+-- retrying until the cursor's released_at, although it has no row.
+--
+-- Parameters: p_cursor, p_committed  of job_position_v1
+-- Returns:    its offset; NULL = the cursor is in no retry pause
+create or replace function queen.job_pausing_v1(
+    p_cursor queen.log_consumers, p_committed bigint, p_now timestamptz
+)
+returns bigint
+language sql stable
+as $$
+    select p_committed + 1
+    from queen.claim_hold_v1(p_cursor, p_now) as hold
+    where hold.paused_until is not null and queen.cursor_paused_for_v1(p_cursor) > p_committed;
+$$;
