@@ -163,6 +163,7 @@ tags:
       A waiting poll is served when the pause ends. A seek ends the pause early. If retention deletes the failed message, the pause ends and the retry count returns to zero.
       There is no pause after an expired lease, a dead letter, or a `retry` ack without `delaySeconds`.
       When autopilot chooses the batch, retries count as with `"retryScope":"message"`, because each message is its own batch after a failure.
+      In a job queue's named partition, a retry is delivered without the messages behind it, and has its `lastError`.
 
       Under `retryMode: "later"`:
 
@@ -381,7 +382,7 @@ tags:
 
       ## Ordered messages
 
-      Messages in named partitions are counted and listed too, and their retries under `retryMode: "later"` can be cancelled and run. Any other ready message there gets 409 (`job_is_ordered`) when it is cancelled,
+      Messages in named partitions are counted and listed too, and their waiting retries can be cancelled, run and moved. Any other ready message there gets 409 (`job_is_ordered`) when it is cancelled,
       and so does every job of a conflating group or a stream query. A seek back delivers a cancelled message of a named partition again, and also a job whose dead letter was removed.
 
       ## Input
@@ -593,6 +594,8 @@ paths:
           An empty id counts as absent.
         - A push that cannot reach PostgreSQL is written to the host's spool and reports `buffered`. This happens after `QUEEN_PUSH_SPOOL_AFTER_MS` when no
           connection is up, and at `QUEEN_REQUEST_TIMEOUT_MS` otherwise. `failed` means that the spool could not take it either.
+        - A host with peers spools only in push maintenance, with the balancer's header `Queen-Balancer: last`, or if every item goes to the `Default` partition of a job queue, a spread queue or a task.
+          Any other push that needs the spool gets 503 `spool_off`.
         - A push that was sent to PostgreSQL without an answer gets 503 `timeout`. It is not spooled, because it may already be stored.
         - Later pushes to the partition stay behind the spooled ones on the same host.
         - Spooled messages are deduplicated when the spool drains, so a duplicate also reports `buffered`.
@@ -610,7 +613,7 @@ paths:
 
         | While a partition has spooled messages | Behaviour |
         |---|---|
-        | Push | Waits up to 2 s for them to drain, then joins the spool and answers `buffered`. The wait lets the spool empty under steady load. |
+        | Push | Waits up to 2 s for them to drain, then joins the spool if it may, and answers `buffered`. The wait lets the spool empty under steady load. |
         | Transaction or stream cycle that pushes to it | Waits up to `QUEEN_REQUEST_TIMEOUT_MS`, then answers 503 and changes nothing. |
         | Other partitions | Usually unaffected. After a restart with a non-empty spool, every partition waits. |
 

@@ -40,7 +40,8 @@ const char *head_parse(char *const *params, struct request_head *head)
             HEAD_TAKE(*params, "QUEEN_ROLE", &head->role))
             continue;
     head->includes_version = includes.p != NULL ? strtol(includes.p, NULL, 10) : 0;
-    head->from_balancer = balancer.n > 0;
+    head->is_last_resort = slice_is(balancer, "last");
+    head->from_balancer = balancer.n > 0 && !head->is_last_resort;
     if (!body_length_parse(length, &head->content_length))
         return "Content-Length is not a number";
     if (head->method.n == 0 || head->target.n == 0)

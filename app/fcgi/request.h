@@ -22,6 +22,7 @@ struct request_head {
     struct slice user, role;    /* QUEEN_USER and QUEEN_ROLE; p is NULL unless nginx passes them */
     long includes_version;      /* of nginx's include files; 0 if they send none */
     bool from_balancer;         /* its sender can try another host */
+    bool is_last_resort;        /* its sender has tried the other hosts */
     uint64_t content_length;
     uint64_t received_us; /* clock_mono_us() when the head was read */
 };

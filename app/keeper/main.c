@@ -14,6 +14,7 @@
 #include "keeper/maintenance.h"
 #include "keeper/metrics.h"
 #include "keeper/outbox.h"
+#include "keeper/peers.h"
 #include "keeper/readers.h"
 #include "keeper/reclaim.h"
 #include "keeper/spool.h"
@@ -136,6 +137,7 @@ int main(int argc, char **argv)
     struct headroom *headroom = headroom_new(&k);
     struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
+    struct peers *peers = peers_new(&k, metrics);
     struct timers *timers = timers_new(&k, hints, &err);
     struct maintenance *maintenance = maintenance_new(&k, hints);
     struct spool *spool = timers == NULL ? NULL : spool_new(&k, hints, maintenance, &err);
@@ -157,6 +159,7 @@ int main(int argc, char **argv)
     outbox_free(k.outbox);
     readers_free(k.readers);
     maintenance_free(maintenance);
+    peers_free(peers);
     metrics_free(metrics);
     upkeep_free(k.upkeep);
     deletions_free(deletions);

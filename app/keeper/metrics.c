@@ -42,14 +42,19 @@ PG_STATEMENT(queues_statement, "queue_metrics_rollup",
 #define METRICS_NAME(field)  pg_array_bytes(params, SLICE_LITERAL(#field));
 #define METRICS_VALUE(field) pg_array_int8(params, (int64_t)sum.field);
 
+void metrics_bind_host(const struct metrics *metrics, struct pg_params *params)
+{
+    pg_param_text(params, slice_of(metrics->host));
+    pg_param_text(params, slice_of(metrics->instance));
+}
+
 static void counters_build(struct pg_job *job, struct pg_params *params)
 {
     struct metrics *m = TABLE_OWNER(job, struct metrics, counters.job);
     struct slot_counters sum;
     m->counters_final = m->finishing;
     slot_counters_sum(m->keeper->shm, &sum);
-    pg_param_text(params, slice_of(m->host));
-    pg_param_text(params, slice_of(m->instance));
+    metrics_bind_host(m, params);
 #define GAUGE(field, prometheus, help)
 #define COUNTER(field, prometheus, help) METRICS_NAME(field)
     pg_array_begin(params, PG_TEXT);

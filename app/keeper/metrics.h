@@ -9,6 +9,8 @@
 struct metrics;
 
 struct metrics *metrics_new(struct keeper *keeper);
+/* Adds the two parameters that name this host in its reports. */
+void metrics_bind_host(const struct metrics *metrics, struct pg_params *params);
 /* Before the lane is freed: writes what was counted since the last minute, as the counters go away
  * with the instance. Runs the loop for that, two seconds at most. */
 void metrics_finish(struct metrics *metrics);

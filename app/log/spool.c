@@ -94,6 +94,30 @@ bool spool_sync_dir(const char *dir, struct err *err)
     return ok;
 }
 
+#define PEERS_FILE "/has-peers"
+
+bool spool_has_peers(const struct settings *settings)
+{
+    char dir[PATH_MAX], path[PATH_MAX + sizeof PEERS_FILE];
+    spool_path(settings, dir, sizeof dir);
+    (void)snprintf(path, sizeof path, "%s" PEERS_FILE, dir);
+    return access(path, F_OK) == 0;
+}
+
+bool spool_note_peers(const struct settings *settings, bool has_peers, struct err *err)
+{
+    char dir[PATH_MAX], path[PATH_MAX + sizeof PEERS_FILE];
+    spool_path(settings, dir, sizeof dir);
+    (void)snprintf(path, sizeof path, "%s" PEERS_FILE, dir);
+    if (!has_peers)
+        return unlink(path) == 0 || err_set(err, "remove %s: %s", path, strerror(errno));
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return err_set(err, "create %s: %s", path, strerror(errno));
+    (void)close(fd);
+    return spool_sync_dir(dir, err);
+}
+
 bool spool_writer_open(struct spool_writer *w, const char *dir, struct err *err)
 {
     *w = (struct spool_writer){.fd = -1};

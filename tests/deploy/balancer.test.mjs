@@ -31,7 +31,7 @@ async function start(t, kinds, otherPorts = []) {
         const server = http.createServer(async (request, response) => {
             const body = await readText(request);
             if (request.url === '/') return response.end();
-            if (DECLINES[kind] && request.headers['queen-balancer']) return response.writeHead(504, { 'Queen-Declined': DECLINES[kind] }).end();
+            if (DECLINES[kind] && request.headers['queen-balancer'] === '1') return response.writeHead(504, { 'Queen-Declined': DECLINES[kind] }).end();
             taken.push({ kind, path: request.url, method: request.method, body });
             return ANSWERS[kind](response);
         });

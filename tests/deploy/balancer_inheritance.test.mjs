@@ -40,7 +40,7 @@ for (const example of EXAMPLES) for (const [place, optionsOf] of Object.entries(
             const taken = [], ports = [];
             let polls = 0;
             for (let i = 0; i < 2; i++) ports.push(await startMockHost(t, async (request, response) => {
-                if (i < declining && request.headers['queen-balancer']) return response.writeHead(504, { 'Queen-Declined': 'draining' }).end();
+                if (i < declining && request.headers['queen-balancer'] === '1') return response.writeHead(504, { 'Queen-Declined': 'draining' }).end();
                 taken.push([request.method, request.headers.authorization, (await readText(request)).length]);
                 if (request.url === '/die') return response.destroy();
                 if (request.url !== '/poll') {

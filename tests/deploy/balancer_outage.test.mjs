@@ -1,7 +1,7 @@
 // Behind the balancer, a host without its database leaves requests to the others. If none has it, one of them spools.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../lib/far_host.mjs';
+import { AS_LAST_RESORT, hasPeers, useFarHost } from '../lib/far_host.mjs';
 import { blocked, hold } from '../lib/hold.mjs';
 import { lockPartitionsSql } from '../lib/internals/log_locks.mjs';
 import { NamedTimers, SPOOL_HEAD_START } from '../lib/internals/named_timers.mjs';
@@ -56,8 +56,9 @@ describe('two hosts', () => {
             await near.queen.take(queue, [...'abcdefgh']);
         });
 
-        it('spools on one host while none has the database, even beside a host without workers', async (t) => {
-            const stopped = await startMockHost(t, (request, response) => response.writeHead(...request.headers['queen-balancer'] ? [504, { 'Queen-Declined': '1' }] : [503]).end('{}'));
+        // The released balancer does not mark its last resort.
+        it('spools on one host while none has the database, even beside a host without workers', { skip: released }, async (t) => {
+            const stopped = await startMockHost(t, (request, response) => response.writeHead(...request.headers['queen-balancer'] === '1' ? [504, { 'Queen-Declined': '1' }] : [503]).end('{}'));
             const client = await start(t, [stopped, first.instance.port, second.instance.port, stopped]), queue = `all-${released}`;
             const before = await counter(first, 'push_buffered');
             await duringOutage(first, () => duringOutage(second, async () => {
@@ -71,7 +72,7 @@ describe('two hosts', () => {
     });
 
     it('prefers a draining host that has the database, and finds a spool among many hosts', async (t) => {
-        const draining = await startMockHost(t, (request, response) => response.writeHead(...request.headers['queen-balancer'] ? [504, { 'Queen-Declined': 'draining' }] : [201]).end('[{"status":"queued"}]'));
+        const draining = await startMockHost(t, (request, response) => response.writeHead(...request.headers['queen-balancer'] === '1' ? [504, { 'Queen-Declined': 'draining' }] : [201]).end('[{"status":"queued"}]'));
         await duringOutage(first, async () => {
             assert.deepEqual(await pushAll(await startClient(t, [draining, first.instance.port]), 'ranks', 'ab'), ['queued']);
             assert.deepEqual(await pushAll(await startClient(t, Array(12).fill(first.instance.port)), 'ranks', 'cd'), ['buffered']);
@@ -112,7 +113,8 @@ describe('two hosts', () => {
         assert.deepEqual([answer.status, await counter(first, 'push_buffered')], [504, before]);
     });
 
-    it('spools the rest of a push that is partly stored', async (t) => {
+    it('does not spool the rest of a push that is partly stored', async (t) => {
+        await until(() => hasPeers(second.instance), 'the host knows of its peers');
         await until(async () => !await declines(second), 'the host takes requests');
         const queue = 'partly', items = ['free', 'locked'].map((partition) => ({ queue, partition, transactionId: 'b', payload: 1 }));
         for (const { partition } of items) await second.queen.push(queue, ['a'], partition);
@@ -123,7 +125,7 @@ describe('two hosts', () => {
         const push = second.queen.post('/api/v1/push', { items }, BALANCED);
         await until(async () => (await near.queen.popPartition(queue, 'free', { autoAck: true })).text.includes('"transactionId":"b"'), 'one item is stored');
         const [{ json }] = await duringOutage(second, () => Promise.all([push, ahead]));
-        assert.deepEqual(json.map(({ status }) => status), ['queued', 'buffered']);
+        assert.match(json.error, /another host could overtake .*some items were stored/);
     });
 
     it('declines while the database is silent', async () => {
@@ -149,7 +151,8 @@ describe('two hosts', () => {
     it("gives another host's spool a head start after an outage", async (t) => {
         t.after(timers.hold(SPOOL_HEAD_START));
         await duringOutage(first, async () => {
-            assert.deepEqual(await pushAll(first.queen, 'head-start', 'a'), ['buffered']);
+            const { json } = await first.queen.post('/api/v1/push', { items: [{ queue: 'head-start', payload: 1 }] }, AS_LAST_RESORT);
+            assert.equal(json[0].status, 'buffered');
             assert.ok(await declines(first));
         });
         assert.ok(await declines(first));

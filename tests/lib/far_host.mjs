@@ -1,8 +1,15 @@
+import fs from 'node:fs';
 import path from 'node:path';
 import { after, before } from 'node:test';
 import { startInstance } from './instance.mjs';
 import { startPgRelay } from './pg_relay.mjs';
 import { Queen, until } from './queen.mjs';
+
+/* The options of a request that a balancer found no other host for. A host with peers spools only such an ordered push. */
+export const AS_LAST_RESORT = { headers: { 'Queen-Balancer': 'last' } };
+
+/* Whether the instance has noted that other hosts share its database. */
+export const hasPeers = (instance) => fs.existsSync(path.join(instance.runDir, 'spool', 'has-peers'));
 
 /* Another host on the database of `near` (of useQueen()), with settings of its own: its instance, a
  * client of it, and the relay through which it reaches PostgreSQL. */

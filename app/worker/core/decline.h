@@ -1,6 +1,6 @@
 /* Leaves the requests of a balancer (nginx/queen-balancer.conf) to another host, while this one
  * drains, stops or lacks its database. Other clients are served as ever, and so is a request that
- * no host has taken: the balancer sends it once more, without its header. */
+ * no host has taken: the balancer sends it once more, as its last resort. */
 #ifndef WORKER_DECLINE_H
 #define WORKER_DECLINE_H
 

@@ -40,6 +40,7 @@
 #include "worker/push/push_call.h"
 
 #include "worker/admission/admission.h"
+#include "worker/core/decline.h"
 #include "worker/push/push_condition.h"
 #include "worker/push/push_delay.h"
 #include "worker/push/push_key.h"
@@ -92,10 +93,12 @@ static void on_gate_passed(struct push_gate *gate, enum push_gate_result result)
     }
     push->maintenance = result == GATE_MAINTENANCE;
     push->spools = result != GATE_OPEN;
-    if (push->spools && push->group_count > 0 && !push->w->settings.spool)
-        push->done(push, PUSH_CALL_SPOOL_OFF);
-    else
+    if (!push->spools || push->group_count == 0 || push_spool_admits(push))
         push_resume(push);
+    else if (push->may_decline && decline_is_due(push->w, push->r))
+        push->done(push, PUSH_CALL_DECLINED);
+    else
+        push->done(push, PUSH_CALL_SPOOL_OFF);
 }
 
 static void push_wait_at_gate(struct push_call *push)

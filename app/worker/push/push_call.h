@@ -28,7 +28,7 @@ enum push_outcome {
     PUSH_CALL_REFUSED,      /* for the reason in `refusal`; nothing is stored */
     PUSH_CALL_MISPLACED,    /* by push_conditions_misplaced(); nothing is stored */
     PUSH_CALL_STORAGE_FULL, /* nothing is stored */
-    PUSH_CALL_SPOOL_OFF,    /* it needs the spool, which is off; nothing is stored */
+    PUSH_CALL_SPOOL_OFF,    /* it needs the spool, but may not use it; nothing is stored */
     PUSH_CALL_DECLINED,     /* it `may_decline`, and the database is away; nothing is stored */
     PUSH_CALL_KEY_MISSING,  /* `keyless` is encrypted and this host has no key; nothing is stored */
     PUSH_CALL_OVERSIZED,    /* by push_items_oversized(); nothing is stored */
@@ -59,9 +59,10 @@ struct push_call {
 
     /* For done(). */
     size_t tally[PUSH_UNKNOWN + 1]; /* how many results have each status */
-    char failure[256]; /* why storing failed first; "" if at most timer keys were taken */
-    bool maintenance;  /* push maintenance sent the items to the spool */
-    bool lacks_spool;  /* items have failed because the spool is off */
+    char failure[256];     /* why storing failed first; "" if at most timer keys were taken */
+    bool maintenance;      /* push maintenance sent the items to the spool */
+    bool lacks_spool;      /* items have failed because they may not use the spool */
+    const char *spool_bar; /* why they may not; NULL = they may. Of push_spool_admits() */
     struct push_refusal refusal;
     struct slice keyless; /* the stored name of a queue */
     struct {
@@ -80,6 +81,7 @@ struct push_call {
     bool conditional; /* an item that it is storing has a condition */
     bool turned_back; /* the fusion, or a repeat of a conditional append, has left items pending */
     bool withholds;   /* an item is withheld from the spool */
+    bool knows_bar;   /* spool_bar is decided */
     bool has_claimed; /* the keys of the items that it is storing were claimed */
     unsigned key_claims;  /* how often its keys were claimed */
     unsigned task_looks;  /* how many look-ups of its task's queue got no answer */
@@ -157,8 +159,6 @@ struct push_result {
     const struct store_message *message; /* its ids; of a duplicate, those of the original */
     const char *failure;                 /* with PUSH_FAILED */
 };
-
-#define PUSH_SPOOL_OFF "PostgreSQL cannot take the push now, and the spool is off"
 
 #define PUSH_KEY_TAKEN                                                                             \
     "transactionId is the key of a waiting timer for another partition or message"

@@ -101,8 +101,7 @@ static void push_answer_unknown(struct request *r)
 static void push_answer_spool_off(const struct push_call *push)
 {
     struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s; %s\",\"code\":\"spool_off\"}",
-               push->maintenance ? "push maintenance is on, and the spool is off" : PUSH_SPOOL_OFF,
+    buf_printf(&body, "{\"error\":\"%s; %s\",\"code\":\"spool_off\"}", push->spool_bar,
                push->tally[PUSH_QUEUED] > 0 ? "some items were stored" : "nothing was stored");
     request_answer(push->r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }

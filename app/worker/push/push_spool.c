@@ -7,6 +7,7 @@
 #include "log/spread.h"
 #include "shm/spool_order.h"
 #include "worker/core/decline.h"
+#include "worker/core/queue_list.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -38,7 +39,7 @@ struct push_spool {
     struct loop_io done_io;
     struct spool_batch open; /* gathers */
     struct spool_batch flying;
-    struct spool_batch withheld; /* without records */
+    struct spool_batch withheld; /* without records: the items that may not be spooled */
     struct loop_task withhold_task;
     bool busy;     /* the thread has `flying` */
     int64_t stamp; /* all that was written was durable then */
@@ -89,18 +90,6 @@ static void *push_spool_thread(void *owner)
     return NULL;
 }
 
-/* With QUEEN_SPOOL=false, this takes the place of the write. */
-static void push_spool_refuse(struct spool_batch *batch)
-{
-    for (size_t i = 0; i < batch->count; i++) {
-        struct push_call *push = batch->entries[i].item->request;
-        push->lacks_spool = true;
-        (void)snprintf(push->failure, sizeof push->failure, PUSH_SPOOL_OFF);
-        push_item_settle(batch->entries[i].item, batch->entries[i].otherwise);
-    }
-    batch->count = 0;
-}
-
 static void push_spool_hand_over(struct loop_task *task)
 {
     struct push_spool *spool = TABLE_OWNER(task, struct push_spool, hand_task);
@@ -109,10 +98,6 @@ static void push_spool_hand_over(struct loop_task *task)
     struct spool_batch empty = spool->flying;
     spool->flying = spool->open;
     spool->open = empty;
-    if (!spool->w->settings.spool) {
-        push_spool_refuse(&spool->flying);
-        return;
-    }
     spool->busy = true;
     (void)pthread_mutex_lock(&spool->lock);
     spool->handed = true;
@@ -170,7 +155,7 @@ static void push_spool_settle_withheld(struct loop_task *task)
 {
     struct spool_batch *batch = &TABLE_OWNER(task, struct push_spool, withhold_task)->withheld;
     for (size_t i = 0; i < batch->count; i++)
-        push_item_settle(batch->entries[i].item, PUSH_FAILED);
+        push_item_settle(batch->entries[i].item, batch->entries[i].otherwise);
     batch->count = 0;
 }
 
@@ -187,6 +172,46 @@ void push_spool_withheld(struct push_call *push)
         }
 }
 
+/* A job has no order, nor has a message whose queue chooses its partition. In an outage, an item
+ * gets that partition only at the drain, so the worker's last list of such queues decides. */
+static bool item_is_ordered(const struct push_item *item)
+{
+    const struct push_call *push = item->request;
+    if (item->spread || slice_is(item->partition, JOB_PARTITION))
+        return false;
+    return !slice_is(item->partition, DEFAULT_PARTITION) ||
+           (!push->of_task && queue_list_spread(push->w->spread_queues, item->queue) == 0);
+}
+
+static bool push_is_ordered(const struct push_call *push)
+{
+    for (size_t i = 0; i < push->count; i++)
+        if (item_is_ordered(&push->items[i]))
+            return true;
+    return false;
+}
+
+static const char *push_spool_bar(const struct push_call *push)
+{
+    const struct settings *settings = &push->w->settings;
+    if (!settings->spool)
+        return push->maintenance ? "push maintenance is on, and the spool is off"
+                                 : "PostgreSQL cannot take the push now, and the spool is off";
+    if (push->maintenance || request_head(push->r)->is_last_resort || !push_is_ordered(push) ||
+        !spool_has_peers(settings))
+        return nullptr;
+    return "this host cannot store the push now, and a push through another host could overtake "
+           "it in the spool. Send it again, to any host";
+}
+
+bool push_spool_admits(struct push_call *push)
+{
+    if (!push->knows_bar)
+        push->spool_bar = push_spool_bar(push);
+    push->knows_bar = true;
+    return push->spool_bar == nullptr;
+}
+
 void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise)
 {
     struct push_spool *spool = w->spool;
@@ -196,6 +221,11 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
         decline_is_due(w, push->r)) {
         item->withheld = true;
         push->withholds = true;
+    } else if (!push_spool_admits(push)) {
+        push->lacks_spool = true;
+        (void)snprintf(push->failure, sizeof push->failure, "%s", push->spool_bar);
+    }
+    if (item->withheld || push->lacks_spool) {
         batch_add(&spool->withheld, item, otherwise);
         loop_task_queue(w->loop, &spool->withhold_task);
         return;
@@ -207,8 +237,7 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
                                   .partition = item->partition,
                                   .transaction_id = item->message.transaction_id,
                                   .payload = item->message.payload};
-    if (w->settings.spool)
-        spool_put(&batch->records, &record);
+    spool_put(&batch->records, &record);
     batch_add(batch, item, otherwise);
     loop_task_queue(w->loop, &spool->hand_task);
 }

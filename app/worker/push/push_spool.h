@@ -8,8 +8,14 @@
 /* After the loop has ended. What was not written yet was not answered either. */
 void push_spool_stop(struct worker *w);
 
+/* Whether the call may use the spool; if not, its spool_bar says why. A push through a peer would
+ * overtake a spooled one. So a host with peers spools a call that has an ordered item only in
+ * maintenance, or as a balancer's last resort. The first answer holds for the whole call. */
+bool push_spool_admits(struct push_call *push);
+
 /* Settles the item as PUSH_BUFFERED once its record is durable, together with all others of this
- * round; as `otherwise` (PUSH_FAILED, PUSH_UNKNOWN) when it cannot be written. Never from within.
+ * round; as `otherwise` (PUSH_FAILED, PUSH_UNKNOWN) when it cannot be written, or the call is not
+ * admitted. Never from within.
  *
  * The item of a balancer's request is withheld at first, because a later push through another host
  * would overtake it. The call is then declined, unless another of its items may be stored. */

@@ -90,7 +90,7 @@ static void member_refuse(struct whole_member *m, const struct push_refusal *ref
 static void member_spool(struct whole_member *m)
 {
     struct push_refusal refusal;
-    if (!m->push->w->settings.spool ||
+    if (!push_spool_admits(m->push) ||
         push_spool_limit_take(m->push->w, &m->limit.demand, &refusal))
         push_spool_pending(m->push);
     else

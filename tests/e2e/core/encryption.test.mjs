@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { AS_LAST_RESORT } from '../../lib/far_host.mjs';
 import { checkout, run, startInstance } from '../../lib/instance.mjs';
 import { letterBytes } from '../../lib/internals/letters.mjs';
 import { segmentBytes } from '../../lib/internals/segments.mjs';
@@ -311,7 +312,7 @@ test('the spool of an outage holds no plain text and keeps the attributes', asyn
     const { runDir, env } = queen.instance;
     const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, runDir], { env });
     await postgres('stop');
-    await until(async () => (await queen.pushItems([item(queue, { transactionId: 't' })])).json[0]?.status === 'buffered', 'a push is spooled');
+    await until(async () => (await queen.post('/api/v1/push', { items: [item(queue, { transactionId: 't' })] }, AS_LAST_RESORT)).json[0]?.status === 'buffered', 'a push is spooled');
     const spool = path.join(runDir, 'spool');
     const bytes = Buffer.concat(fs.readdirSync(spool).filter((name) => name.endsWith('.spool')).map((name) => fs.readFileSync(path.join(spool, name))));
     assert.deepEqual([bytes.includes(queue), bytes.includes(MARKER)], [true, false]);

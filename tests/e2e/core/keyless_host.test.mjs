@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, it } from 'node:test';
 import { binaryPush, binaryTransaction } from '../../lib/binary_body.mjs';
+import { AS_LAST_RESORT } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { checkout, run, signal, startInstance } from '../../lib/instance.mjs';
 import { ephemeralPayloads } from '../../lib/internals/ephemeral.mjs';
@@ -28,7 +29,7 @@ after(stopKeyed);
 const c = useQueen({ workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '0' } });
 
 const post = (route, body) => c.queen.post(`/api/v1/${route}`, body);
-const push = (queue, more) => c.queen.pushItems([{ queue, payload: 'text', ...more }]);
+const push = (queue, more) => c.queen.post('/api/v1/push', { items: [{ queue, payload: 'text', ...more }] }, AS_LAST_RESORT);
 const timer = (queue) => ({ op: 'schedule', queue, timerKey: unique(), txn: unique(), delayMs: 3600000, payload: Buffer.from('1').toString('base64') });
 const messages = async (queue) => (await c.queen.get(`/api/v1/messages?queue=${queue}`)).json.messages;
 const pushEphemeral = () => post('ephemeral/push', { queue: SECRET, messages: [{ payload: 1 }] });

@@ -1,7 +1,7 @@
 // A request with the header Queen-Task never creates an ordered queue.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { AS_LAST_RESORT, useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { commitWaits, gateCommits, HOLD_COMMITS_SQL } from '../../lib/internals/late_commits.mjs';
 import { duringOutage } from '../../lib/outage.mjs';
@@ -29,7 +29,7 @@ describe('the requests of a task', () => {
     /* The queue must have the message a. A repeat of it waits behind the spool, or joins it. */
     const untilDrained = (host, queue) => until(async () => {
         const { json } = await push(queue, { transactionId: 'a' }, { host });
-        return json[0].status === 'duplicate';
+        return json[0]?.status === 'duplicate';
     }, 'the spool has drained');
 
     describe('with a database', { concurrency: true }, () => {
@@ -179,7 +179,7 @@ describe('the requests of a task', () => {
         await c.queen.push(queue, ['a']);
         await duringOutage(keyless, async () => {
             for (const transactionId of 'ab') await push(queue, { transactionId }, { host: keyless });
-            await keyless.queen.post('/api/v1/push', { items: [{ queue, transactionId: 'c', payload: 1 }] });
+            await keyless.queen.post('/api/v1/push', { items: [{ queue, transactionId: 'c', payload: 1 }] }, AS_LAST_RESORT);
             await push(queue, { transactionId: 'd' }, { host: keyless });
         });
         await untilDrained(keyless, queue);

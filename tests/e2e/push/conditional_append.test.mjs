@@ -1,7 +1,7 @@
 // Items with expectedOffset, in pushes and transactions.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { AS_LAST_RESORT, useFarHost } from '../../lib/far_host.mjs';
 import { blocked, hold } from '../../lib/hold.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { appendedCount, storedPartitions } from '../../lib/internals/partitions.mjs';
@@ -22,7 +22,7 @@ describe('a conditional append', () => {
     const item = (queue, transactionId, expectedOffset, more) => ({ queue, partition: 'p', transactionId, payload: 1, expectedOffset, ...more });
     const asPush = (items) => ({ target: '/api/v1/push', body: { items } });
     const asTransaction = (items) => ({ target: '/api/v1/transaction', body: { operations: [{ type: 'push', items }] } });
-    const send = (form, items, host = near) => host.queen.post(form(items).target, form(items).body);
+    const send = (form, items, host = near, options = {}) => host.queen.post(form(items).target, form(items).body, options);
 
     /* The offsets of the stored items, or what kept them from being stored. */
     function outcome(json) {
@@ -183,8 +183,8 @@ describe('a conditional append', () => {
         const queue = unique();
         const plain = item(queue, 'plain', undefined, { partition: 'q' });
         await duringOutage(far, async () => {
-            assertError(await send(asPush, [plain, item(queue, 'a', 0)], far), 503, /expectedOffset cannot be spooled/);
-            const [buffered] = (await send(asPush, [{ ...plain, transactionId: 'alone' }], far)).json;
+            assertError(await send(asPush, [plain, item(queue, 'a', 0)], far, AS_LAST_RESORT), 503, /expectedOffset cannot be spooled/);
+            const [buffered] = (await send(asPush, [{ ...plain, transactionId: 'alone' }], far, AS_LAST_RESORT)).json;
             assert.deepEqual([buffered.status, 'offset' in buffered], ['buffered', false]);
         });
         await until(async () => await appendedCount(near.instance, queue) > 0, 'the spool has drained');

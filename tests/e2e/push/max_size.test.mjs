@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { describe, it } from 'node:test';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { AS_LAST_RESORT, useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { hideFunctions, makeRoomSlowly } from '../../lib/internals/host_knowledge.mjs';
 import { STOP_SEGMENT_WRITES, lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
@@ -233,7 +233,7 @@ describe('maxSize', () => {
 
     it('a worker spools at most maxSize messages of a queue, in maintenance and in an outage', async () => {
         const [queue, full] = await Promise.all([limited(5), limited(1)]);
-        const flood = async () => tally(await Promise.all(times(20, () => push(far.queen, queue))));
+        const flood = async () => tally(await Promise.all(times(20, () => far.queen.post('/api/v1/push', { items: [{ queue, payload: 1 }] }, AS_LAST_RESORT))));
         await near.queen.push(full, ['a']);
         await learnt(far, queue, full);
         await far.queen.post('/api/v1/system/maintenance', { enabled: true });

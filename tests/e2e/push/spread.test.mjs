@@ -5,7 +5,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { binaryPush, IDS } from '../../lib/binary_body.mjs';
 import { deadLetters } from '../../lib/dead_letters.mjs';
-import { useFarHost } from '../../lib/far_host.mjs';
+import { AS_LAST_RESORT, useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { checkout, run, signal } from '../../lib/instance.mjs';
 import { stallSpreadPolls } from '../../lib/internals/host_knowledge.mjs';
@@ -194,7 +194,7 @@ describe('jobs by the default profile, on a host with tenants and a key', () => 
         assert.deepEqual(statuses(await c.queen.pushItems(items('secret', ID_LIST.slice(0, 8)))), ['buffered']);
         signal(c.instance.pids().worker, 'SIGKILL');
         await until(async () => {
-            const answer = await c.queen.pushItems([...items('secret'), ...items('spooled')]);
+            const answer = await c.queen.post('/api/v1/push', { items: [...items('secret'), ...items('spooled')] }, AS_LAST_RESORT);
             return answer.status === 201 && statuses(answer)[0] === 'buffered';
         }, 'a new worker spools');
         await postgres('start');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { after, before, describe, it } from 'node:test';
+import { AS_LAST_RESORT } from '../../lib/far_host.mjs';
 import pg from 'pg';
 import { Instance, run, signal, startInstance } from '../../lib/instance.mjs';
 import { buildNext, reloadWith } from '../../lib/internals/next_build.mjs';
@@ -60,7 +61,7 @@ const withNext = ({ instance }) => new Instance({ ...instance, env: { ...instanc
 function itShutsOutTheSecondHost(c) {
     it('lets a host that has missed the migration store nothing, and says why', async () => {
         signal(c.second.instance.processes(), 'SIGCONT');
-        assert.equal((await c.second.pushItems([{ queue: 'late', transactionId: 'a', payload: { t: 'a' } }])).json[0].status, 'buffered');
+        assert.equal((await c.second.post('/api/v1/push', { items: [{ queue: 'late', transactionId: 'a', payload: { t: 'a' } }] }, AS_LAST_RESORT)).json[0].status, 'buffered');
         await until(async () => (await c.second.get('/health')).status === 503, 'the host is unhealthy');
         for (const program of ['worker', 'keeper']) await until(() => TOO_OLD.test(c.second.instance.log(program)), `the ${program} logs the cause`);
         assert.equal((await c.first.get('/api/v1/resources/queues/late')).status, 404);

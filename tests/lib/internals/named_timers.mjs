@@ -23,6 +23,8 @@ export const SCRAPE = 'scrape';
 export const CRASH_SPREAD = 'crash-spread';
 /** After an outage, a host goes on declining a balancer's requests. Hold or skip it before the outage. */
 export const SPOOL_HEAD_START = 'spool-head-start';
+/** A host still counts a peer that it no longer sees. A skip also ends this timer while it runs. */
+export const PEER_GRACE = 'peer-grace';
 
 /** Controls the processes that are started with its `env`. A timer that has started already keeps its length. */
 export class NamedTimers {
