@@ -20,7 +20,7 @@ export const FORMAT_4 = {
         delete options.enforce;
         await queen.push('jobs', IDS);
         return async () => {
-            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { ...(options.leaseScope && { jobHistory: false }), ...options });
+            assert.deepEqual((await queen.configure('jobs', { profile: 'jobs' })).options, { retryScope: 'message', ...(options.leaseScope && { jobHistory: false }), ...options });
             assertKept(await post('/api/v1/push', { items: items('jobs') }), IDS.map(() => ({ status: 'duplicate' })));
             assertKept((await queen.configure('jobs', { spread: null })).options, { ...options, spread: 0, leaseScope: 'message' });
             await queen.push('jobs', ['new']);
