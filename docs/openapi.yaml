@@ -40,7 +40,7 @@ info:
 
     - A body is JSON in UTF-8, whatever its `Content-Type`. A byte order mark is skipped.
     - UTF-16, UTF-32 and compressed bodies are refused with a 400 that names the encoding.
-    - Field names match in any letter case: `"Status"` is `"status"`. If both are sent, the exact spelling wins. The exact spelling twice is a 400.
+    - Field names match in any letter case: `"Status"` is `"status"`. A field with two values is a 400.
     - Query parameters and queue options match only as spelled. So do values: `Orders` and `orders` are two queues.
     - `null` counts as absent, except as a payload, a stored value or a queue option, where it restores the default.
     - `[]` counts as `{}` in an optional body or field, because PHP writes an empty object that way.
@@ -48,25 +48,27 @@ info:
 
     | Field | Accepted | Otherwise |
     |---|---|---|
-    | `seconds` of a lease extension | `600` or `"600"`; a fraction is rounded up. Without it, or without a body, 60. | 60 with a warning, also for a broken body |
-    | `options` of `configure` | An object. If it is absent, `null` or `[]`, options are read from the top level. | Counts as absent, with a warning |
+    | `seconds` of a lease extension | `600` or `"600"`; a fraction is rounded up. Without it, or without a body, 60. | 400. A body that is no JSON object gives 60, with a warning. |
+    | `options` of `configure` | An object. If it is absent, `null` or `[]`, options are read from the top level. | 400 |
     | A queue option | Numbers and booleans, also in quotes and inside `rateLimit` | 400 |
-    | `commitOnDelivery` and `count` in a query | `true`, `false`, `1` or `0` | Ignored, with a warning |
-    | Other booleans | `true` or `false`; in a query also `1` or `0` | 400 |
+    | A boolean | `true` or `false`; in a query also `1` or `0` | 400 |
     | `status` of an ack | `completed` (also `success`, `acked`, `ok`), `failed`, `retry`, `dlq` | Counts as `failed`, with a warning |
     | `error` of an ack | Any JSON value. NUL is stored as U+FFFD. | |
     | The group of a queue's `depth` | `group=` or `consumerGroup=` | |
 
     ## Warnings
 
-    | Cause | Example |
+    A near miss of a name that the route reads, a known field that cannot apply and an unusable value get 400, and change nothing (api.md).
+    A name is a near miss if it differs only in letter case, `_` and `-`, in a unit of time, or in one letter after the first of five or more, or is a usual other name such as `group`.
+    Such a name, or a misplaced one, only gets a warning if its value is empty or repeats the one that is read. So do the other fields of a delivered message that is acked or forwarded whole.
+
+    | A warning for | Example |
     |---|---|
-    | A field, option, query parameter or body that the route does not use | `lease_time`; `consumerGroup` inside an item of a batch ack |
+    | A field, option, query parameter or body that the route does not know | `colour` |
     | A number outside its range | `"leaseTime":-1`, `limit=0` |
     | An option without effect, set to neither its default nor 0; `retryDelay` also at its default | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
     | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
-    | An unknown word that has a fallback | `subscriptionMode=latest` counts as `all` |
-    | A query parameter with several values | `batch=1&batch=2` uses the last |
+    | An ack's `result` that cannot be stored, because a refusal would repeat the job | One of over 64 KiB |
 
     Key/value routes refuse a query string instead.
 
@@ -74,7 +76,7 @@ info:
     The defaults of the client libraries raise none, except in such a configure call. The libraries do not show the header, so each warning is also logged as
     `input ignored or adjusted`, with the path and the request id, under the log's rate limit.
 
-    With the header `Prefer: handling=strict` (RFC 7240), every route answers 400 instead of ignoring a field, option, parameter or body, and changes nothing.
+    With the header `Prefer: handling=strict` (RFC 7240), every route answers 400 instead of ignoring a field, option, parameter, body or unknown ack status, and changes nothing.
     The error names the first one, and has the code `ignored_input` unless the route refuses it in any case. Each answer to such a request has `Preference-Applied: handling=strict`.
     Adjusted values stay warnings, as do fields that turn out to have no effect only while the call is carried out.
 
@@ -98,22 +100,6 @@ info:
     | The seek of a partition | `leaseId`, `partitionId`, and that no job runs which they do not name. The seek ends that lease, so a repeat with its id gets 400. |
     | Moving a message to the dead letters | `leaseId` |
     | Pausing, resuming or running a schedule | `partition` |
-
-    ## Misspelled and misplaced conditions
-
-    These conditions are recognised anywhere in the query or the body, ignoring letter case, `_` and `-`. One that is not read where it stands covers the object that holds it, or from the query the whole body.
-    It is ignored with a warning if it restricts nothing, or repeats a value that is obeyed. Otherwise it is obeyed with a warning, as below, or gets 400.
-
-    | Condition | Routes | Obeyed |
-    |---|---|---|
-    | `expectedOffset`, `expectedPartitionId`, `previousTs` | Push, transaction | By the first item, if all that it covers go to one partition. `-1`, `*` and `any` restrict nothing. |
-    | `expectedOffset`, `expectedPartitionId`, `previousTs` | Timers, schedules, replays, seeks, ephemeral push, stream cycle | Never |
-    | `status` | Acks, transaction, ephemeral ack, stream cycle | `failed`, `retry` and `dlq`, by each ack without a status. A word for success restricts nothing. |
-    | `where`, `filter` | Pops, the `next` of an ack, and `configure` of a reading queue | Never. A fetch only warns, and so does `configure` of other queues. |
-    | `requiredLeases` | Transaction | Beside `operations` |
-    | `expect`, `required`, `min`, `max` | Key/value batch, transaction | `expect` by a single operation; the others by each that takes them |
-    | `onlyFailedGroup` | Replay or retry of one dead letter | Always |
-    | `mode=create` | `configure`, except among `options` | Always |
 
     A condition in a reader's `where` gets 400 for a member that would change its meaning, such as `"not":true` beside `field`.
 
@@ -589,7 +575,6 @@ paths:
         - An item of a push, transaction or stream cycle, and a timer, may have `headers` (an object of strings) and a `traceId` (a UUID). Pops and listings
           return them, and they survive the spool, dead-lettering and replay. A message without headers has no `headers` member.
         - Header names are folded to lower case. They are 1 to 64 characters of `a-z0-9._-` and must not begin with `queen-`. A number or boolean is kept as text, and `null` counts as absent.
-          An invalid `traceId`, and a header that is invalid, repeated or beyond the limits, is left out with a `Queen-Warning`; the message is stored.
         - When one request repeats a `transactionId` for a partition, the first item is stored and the others report `duplicate`, even with deduplication off.
           An empty id counts as absent.
         - A push that cannot reach PostgreSQL is written to the host's spool and reports `buffered`. This happens after `QUEEN_PUSH_SPOOL_AFTER_MS` when no
@@ -1219,7 +1204,7 @@ paths:
         ## Reading queues
 
         With `from`, the queue also receives copies of other queues' messages. A call that sends `from` and chooses no retention keeps the queue's own,
-        or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `partitionBy` and `start` are ignored with a warning.
+        or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `where`, `partitionBy` and `start` get 400.
         The call also warns if `start` cannot apply to a source that is listed already.
 
         | Status and `code` | Cause |
@@ -2241,7 +2226,7 @@ paths:
         - $ref: '#/components/parameters/queue'
         - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64}}
         - $ref: '#/components/parameters/search'
-        - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some. Another value is ignored, with a warning.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - {name: runningOffset, in: query, description: How many entries of running to skip., schema: {type: integer, format: int64, default: 0}}
         - {name: errorsOffset, in: query, description: How many entries of errors to skip., schema: {type: integer, format: int64, default: 0}}
         - {name: queuesOffset, in: query, description: How many entries of queues to skip., schema: {type: integer, format: int64, default: 0}}
@@ -2858,7 +2843,7 @@ paths:
         - A message's status follows the cursor of consumers without a group or, if there is none, the slowest group.
         - A job, or a retry under `retryMode: "later"`, is `processing` while any group runs it, and `retrying` while any group's retry waits. It is `cancelled` if a group
           has cancelled it and no other awaits it. Counts such as a queue's `completed` include cancelled messages.
-        - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact. An unknown `status` lists nothing.
+        - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact.
           A time window that ended long ago is slow on many partitions.
         - An `offset` above 10,000 gets 400. `from` and `to` reach older messages, and so does `toOffset`.
       tags: [Messages and dead letters]
@@ -3616,7 +3601,7 @@ paths:
           in: query
           description: >-
             List only the jobs that /api/v1/resources/jobs counts for this cause, from a sample as there. With the state retrying, these include
-            the retries that are due or run. With cancelled, they are the dropped jobs. Other states ignore it.
+            the retries that are due or run. With cancelled, they are the dropped jobs. Other states refuse it.
           schema: {type: string}
         - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
         - {name: countLimit, in: query, description: 'Stop counting the waiting retries of a partition at this number, and the due ones too. 0 means no limit.', schema: {type: integer, format: int64, default: 0}}
@@ -4531,8 +4516,8 @@ paths:
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
                       partitionId: {type: [string, 'null'], description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
                       offset: {type: integer, format: int64, minimum: 0}
-                      last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages. Beside offset, it is ignored with a warning.'}
-                      limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000. An invalid value is ignored with a warning.'}
+                      last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages.'}
+                      limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000.'}
                       previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If that record was deleted without keeping its time, as releases before 1.2.0 did, it gets HISTORY_UNKNOWN. At offset 0, it is ignored with a warning.'}
                       maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
                 maxWaitMs: {type: integer, format: int64, description: The default is 0.}
@@ -6310,8 +6295,8 @@ components:
     status:
       name: status
       in: query
-      description: Only messages in this state.
-      schema: {type: string, enum: [pending, processing, retrying, completed, cancelled, dead_letter]}
+      description: Only messages in this state. failed means dead_letter.
+      schema: {type: string, enum: [pending, processing, retrying, completed, cancelled, dead_letter, failed]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
     to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a purge of dead letters and in their listing with count=true and limit=1.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}
@@ -6459,7 +6444,7 @@ components:
       type: integer
       format: int64
       description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
-    AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt. With another status, it is ignored with a warning.'}
+    AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a single replay into a queue with retentionKeepLast gets a warning.'}
@@ -6501,14 +6486,14 @@ components:
         A seek answers with `targetTimestamp`: an RFC 3339 time as it was sent, and any other form as it was understood, in UTC.
 
         `subscriptionFrom` also takes `now-<milliseconds>`, and `all`, `beginning` or `earliest` for the whole history.
-        An invalid value, including `infinity`, is a 400 for a group that is not registered yet. For a registered group, or without a group, it is ignored with a warning.
+        An invalid value, including `infinity`, is a 400. Without a group, any value is ignored with a warning.
         In a pop by namespace or task, one registration on a matching queue is enough, and `subscriptionMode` applies to the other queues.
     Headers:
       type: object
       additionalProperties: {type: string}
       description: >-
         Up to 64 headers and 8 KiB. Names are folded to lower case and use a-z, 0-9, dot, underscore and hyphen.
-        Numbers and booleans are stored as text. A header that is invalid or beyond these limits is left out with a warning.
+        Numbers and booleans are stored as text. A name that begins with queen- is reserved, and is left out with a warning.
     ReplayOf:
       type: object
       description: The ids of the original. Only a replayed message has this member.
@@ -6791,8 +6776,8 @@ components:
         retentionSeconds: {type: integer, format: int32}
         completedRetentionSeconds: {type: integer, format: int32}
         maxWaitTimeSeconds: {type: integer, format: int32}
-        retentionBytes: {type: integer, minimum: 0, maximum: 9007199254740991} # configure ignores an invalid value with a warning
-        retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647} # configure ignores an invalid value with a warning, unless the call also changes retention.
+        retentionBytes: {type: integer, minimum: 0, maximum: 9007199254740991}
+        retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647}
         dedupWindowSeconds: {type: integer, format: int32}
         delayedProcessing: {type: integer, format: int32}
         windowBuffer: {type: integer, format: int32}

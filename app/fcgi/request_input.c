@@ -2,6 +2,7 @@
 #include "fcgi/request_input.h"
 
 #include "base/logger.h"
+#include "base/table.h"
 #include "fcgi/parts.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -26,7 +27,6 @@ bool request_input_begin(struct request *r)
     }
     r->input.arena = &r->arena;
     r->input.strict = r->head.prefer.n > 0 && prefer_is_strict(r->head.prefer);
-    r->input.strays = NULL; /* admission may have sent the request back */
     uri_split(r->head.target, &path, &r->input.query);
     struct slice content = slice_trim(request_body(r));
     r->input.body_unread = content.n > 0 && !slice_is(content, "{}") && !slice_is(content, "[]") &&
@@ -37,6 +37,9 @@ bool request_input_begin(struct request *r)
 
 void request_input_end(void)
 {
+    struct input *input = input_current();
+    if (input != NULL) /* its handler may accept it later */
+        stray_end(input, buf_slice(&TABLE_OWNER(input, struct request, input)->body));
     input_set_current(NULL);
 }
 
@@ -89,14 +92,13 @@ static bool refusal_write(struct request *r, struct buf *body)
 {
     struct input *input = &r->input;
     struct err err;
-    if (input->strays != NULL)
-        stray_end(input);
+    stray_end(input, buf_slice(&r->body));
     if (input->strict)
         warn_about_unread(r);
     if (input->refusal == NULL && input->ignored == NULL)
         return false;
     if (input->refusal != NULL)
-        (void)err_set(&err, "%s", input->refusal);
+        (void)err_set(&err, "nothing was changed: %s", input->refusal);
     else
         (void)err_set(&err,
                       "Prefer: handling=strict makes this warning an error, and nothing was "
@@ -105,9 +107,8 @@ static bool refusal_write(struct request *r, struct buf *body)
     buf_clear(body);
     BUF_PUT_LITERAL(body, "{\"error\":");
     json_write_string(body, slice_of(err.text));
-    if (input->refusal == NULL)
-        BUF_PUT_LITERAL(body, ",\"code\":\"ignored_input\"");
-    buf_putc(body, '}');
+    buf_printf(body, ",\"code\":\"%s\"}",
+               input->refusal != NULL ? "unusable_input" : "ignored_input");
     return true;
 }
 
@@ -118,6 +119,12 @@ bool request_input_accept(struct request *r)
         return true;
     request_answer(r, 400, NULL, (struct slice){0}, &body);
     return false;
+}
+
+void request_input_refuse(struct request *r, const char *reason)
+{
+    r->input.refusal = reason;
+    (void)!request_input_accept(r);
 }
 
 bool request_input_overrules(struct request *r, int status, struct buf *body)

@@ -24,6 +24,10 @@ bool request_is_strict(const struct request *r);
  * and was answered. admin_call_start() calls it, so only a route with other work has to. */
 [[nodiscard]] bool request_input_accept(struct request *r);
 
+/* Answers at once as input_refuse() would, for a fault that shows only after the handler. The
+ * request must have changed nothing. */
+void request_input_refuse(struct request *r, const char *reason);
+
 /* For request_answer(): the same check for a handler that answers at once, and so has started no
  * work. True: the body was replaced with the error of a 400. */
 bool request_input_overrules(struct request *r, int status, struct buf *body);

@@ -17,6 +17,14 @@ struct input *input_current(void)
     return current;
 }
 
+/* The text quotes the client, so it may be no UTF-8, and it may go into a header. */
+static void make_printable(char *text)
+{
+    for (char *p = text; *p != '\0'; p++)
+        if (*p < ' ' || *p > '~')
+            *p = '?';
+}
+
 void input_add_warning(struct input *input, bool ignored, const char *fmt, va_list args)
 {
     char text[INPUT_WARNING_BYTES];
@@ -24,10 +32,7 @@ void input_add_warning(struct input *input, bool ignored, const char *fmt, va_li
     if (input->warning_count == INPUT_MAX_WARNINGS && !refuses)
         return;
     (void)vsnprintf(text, sizeof text, fmt, args);
-    /* The text quotes the client and goes into a header. */
-    for (char *p = text; *p != '\0'; p++)
-        if (*p < ' ' || *p > '~')
-            *p = '?';
+    make_printable(text);
     if (refuses)
         input->ignored = arena_cstr(input->arena, slice_of(text));
     if (input->warning_count == INPUT_MAX_WARNINGS)
@@ -58,6 +63,19 @@ void input_ignore_in(struct input *input, const char *fmt, ...)
     va_start(args, fmt);
     input_add_warning(input, true, fmt, args);
     va_end(args);
+}
+
+void input_refuse_in(struct input *input, const char *fmt, ...)
+{
+    if (input == NULL || input->refusal != NULL)
+        return;
+    char text[INPUT_WARNING_BYTES];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    make_printable(text);
+    input->refusal = arena_cstr(input->arena, slice_of(text));
 }
 
 int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high)

@@ -4,7 +4,8 @@
  * and query parameters report to it, so a route needs no code to warn about what it does not read.
  * A handler must therefore read its body and all its query parameters before it returns.
  *
- * Some input must not be ignored: a condition (wire/stray.h), and anything in a strict request.
+ * Some input must not be ignored: a known name that is misspelled or misplaced (wire/stray.h), a
+ * field that cannot apply, an unusable value, and anything in a strict request.
  * request_input_accept() refuses such a request before its work starts. */
 #ifndef WIRE_INPUT_H
 #define WIRE_INPUT_H
@@ -32,10 +33,8 @@ struct input {
     bool exact_times;   /* an ambiguous time is an error, because a deletion depends on it */
     bool date_is_start; /* a date in `to` excludes its day, because a change depends on it */
     bool strict;        /* the request has Prefer: handling=strict */
-    const struct input_screen *screen;           /* NULL: every field may be ignored */
-    unsigned conditions_read, conditions_lacked; /* sets of enum stray_kind */
-    struct stray *strays;                        /* those without a verdict, innermost first */
-    const char *refusal;                         /* why a condition cannot be obeyed, or NULL */
+    const struct input_screen *screen; /* NULL: every field may be ignored */
+    const char *refusal;               /* the first reason to refuse the request, or NULL */
     const char *ignored; /* in a strict request, the first warning about ignored input, or NULL */
     struct slice query;
     uint64_t parameters_read;                 /* one bit for each position in the query */
@@ -56,11 +55,14 @@ void input_warn_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* The same for a warning that something was ignored, which refuses a strict request. */
 void input_ignore_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
-/* The same two for the current input. */
+/* Refuses the request, at its next request_input_accept(). The handler reads on as if the field
+ * were absent. The text names the field and what it takes. */
+void input_refuse_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3);
+
+/* The same three for the current input. */
 #define input_warn(...)   input_warn_in(input_current(), __VA_ARGS__)
 #define input_ignore(...) input_ignore_in(input_current(), __VA_ARGS__)
-
-#define INPUT_UNUSED_FIELD "field \"%.*s\" is not used here and was ignored"
+#define input_refuse(...) input_refuse_in(input_current(), __VA_ARGS__)
 
 /* Returns the nearest value from low to high, and warns if that is not the value given. */
 int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high);

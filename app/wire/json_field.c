@@ -5,7 +5,6 @@
 #include "wire/stray.h"
 #include "wire/timestamp.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,32 +100,6 @@ bool json_field_optional_body(struct slice text, const struct json_field *fields
            json_field_pick(body, fields, count, err);
 }
 
-/* Finds dryRun, dry_run, "dry run" and the like at the start of a word. */
-static bool mentions_dry_run(struct slice text)
-{
-    for (size_t i = 0; i + strlen("dryrun") <= text.n; i++) {
-        if (strncasecmp(text.p + i, "dry", 3) != 0 ||
-            (i > 0 && isalpha((unsigned char)text.p[i - 1])))
-            continue;
-        size_t run = isalpha((unsigned char)text.p[i + 3]) ? i + 3 : i + 4;
-        if (run + 3 <= text.n && strncasecmp(text.p + run, "run", 3) == 0)
-            return true;
-    }
-    return false;
-}
-
-bool json_field_lenient_body(struct slice text, const struct json_field *fields, size_t count,
-                             struct err *err)
-{
-    struct json_value body;
-    if (json_field_optional_document(text, &body, NULL) && body.type == JSON_OBJECT)
-        return json_field_pick(body, fields, count, err);
-    if (mentions_dry_run(text))
-        return err_set(err, "it may ask for a dry run, but is not a JSON object");
-    input_ignore("the body was ignored: it is not a JSON object");
-    return json_field_pick(EMPTY_OBJECT, fields, count, err);
-}
-
 bool json_field_array_body(struct slice text, const char *name, struct json_value *out,
                            struct err *err)
 {
@@ -169,21 +142,6 @@ bool json_field_screen(struct json_value object, struct err *err)
     return ok;
 }
 
-static bool member_leave_unread(struct json_value object, struct slice name,
-                                struct json_value value, struct arena *scratch, struct err *err)
-{
-    struct input *input = input_current();
-    if (input == NULL)
-        return true;
-    enum stray_verdict verdict = stray_find(input, object.raw, name, value, err);
-    if (verdict != STRAY_NONE)
-        return verdict == STRAY_HELD;
-    if (!member_may_be_ignored(name, value, scratch, err))
-        return false;
-    input_ignore(INPUT_UNUSED_FIELD, INPUT_QUOTE(name));
-    return true;
-}
-
 /* The second pass, for an object with members that matched no name exactly. */
 static bool pick_unmatched(struct json_value object, const struct json_field *fields, size_t count,
                            bool warn, struct err *err)
@@ -199,7 +157,11 @@ static bool pick_unmatched(struct json_value object, const struct json_field *fi
         if (field != NULL && !json_present(*field->out)) {
             *field->out = value;
         } else if (warn && json_present(value)) {
-            ok = member_leave_unread(object, name, value, &scratch, err);
+            ok = member_may_be_ignored(name, value, &scratch, err);
+            if (!ok)
+                break;
+            stray_consider(object, fields, count, name, value);
+            input_ignore("field \"%.*s\" is not used here and was ignored", INPUT_QUOTE(name));
         }
     }
     arena_free(&scratch);
@@ -210,14 +172,10 @@ static bool pick_next(struct json_iter *it, const struct json_field *fields, siz
                       bool warn, struct err *err)
 {
     struct json_value unmatched;
-    const char *object = it->p;
-    if (!json_next_match(it, fields, count, &unmatched, err) ||
-        (unmatched.type != JSON_ABSENT && !pick_unmatched(unmatched, fields, count, warn, err)))
-        return false;
-    struct input *input = input_current();
-    if (warn && input != NULL && input->strays != NULL)
-        stray_offer(input, object, fields, count);
-    return true;
+    if (warn)
+        stray_know_fields(fields, count);
+    return json_next_match(it, fields, count, &unmatched, err) &&
+           (unmatched.type == JSON_ABSENT || pick_unmatched(unmatched, fields, count, warn, err));
 }
 
 static bool pick_object(struct json_value object, const struct json_field *fields, size_t count,
@@ -247,16 +205,19 @@ bool json_field_next_pick(struct json_iter *it, const struct json_field *fields,
     return pick_next(it, fields, count, true, err);
 }
 
-void json_field_check_used(const struct json_field *fields, size_t count, const char *used)
+bool json_field_check_used(const struct json_field *fields, size_t count, const char *used,
+                           struct err *err)
 {
-    if (input_current() == NULL || !input_current()->strict)
-        return;
     for (size_t i = 0; i < count; i++) {
-        char word[64];
-        (void)snprintf(word, sizeof word, " %s ", fields[i].name);
-        if (fields[i].out != NULL && json_present(*fields[i].out) && strstr(used, word) == NULL)
-            input_ignore("%s has no effect on this operation", fields[i].name);
+        if (fields[i].out == NULL || !json_present(*fields[i].out))
+            continue;
+        const char *name = fields[i].name, *at = strstr(used, name);
+        while (at != NULL && (at[-1] != ' ' || at[strlen(name)] != ' '))
+            at = strstr(at + 1, name);
+        if (at == NULL && fields[i].out->type != JSON_FALSE)
+            return err_set(err, "%s does not apply to this operation; leave it out", name);
     }
+    return true;
 }
 
 bool json_field_string(struct json_value v, const char *name, struct arena *arena,

@@ -31,18 +31,13 @@ struct json_value json_field_as_object(struct json_value v);
 [[nodiscard]] bool json_field_optional_body(struct slice text, const struct json_field *fields,
                                             size_t count, struct err *err);
 
-/* The same for a route that needs no body. One that is no object is ignored with a warning, unless
- * it mentions a dry run. */
-[[nodiscard]] bool json_field_lenient_body(struct slice text, const struct json_field *fields,
-                                           size_t count, struct err *err);
-
 /* A body that is an array, or an object with that array as its member `name`. */
 [[nodiscard]] bool json_field_array_body(struct slice text, const char *name,
                                          struct json_value *out, struct err *err);
 
 /* json_pick() that also accepts a name in another letter case, and warns about every other member
  * that is not null, or fails if the input's screen objects to it. A field whose `out` is NULL is
- * accepted without being read. A field may get the value of a stray condition (wire/stray.h). */
+ * accepted without being read. A stray member (wire/stray.h) refuses the request. */
 [[nodiscard]] bool json_field_pick(struct json_value object, const struct json_field *fields,
                                    size_t count, struct err *err);
 
@@ -54,9 +49,10 @@ struct json_value json_field_as_object(struct json_value v);
 [[nodiscard]] bool json_field_peek(struct json_value object, const struct json_field *fields,
                                    size_t count, struct err *err);
 
-/* For an object whose operation decides which fields count. In a strict request, reports each
- * picked field that is present but not among `used`, which has names between spaces. */
-void json_field_check_used(const struct json_field *fields, size_t count, const char *used);
+/* For an object whose operation decides which fields count. Fails for a picked field that is
+ * set but not among `used`, which has names between spaces. */
+[[nodiscard]] bool json_field_check_used(const struct json_field *fields, size_t count,
+                                         const char *used, struct err *err);
 
 /* Shows every member to the input's screen, for an object that SQL reads. */
 [[nodiscard]] bool json_field_screen(struct json_value object, struct err *err);

@@ -1,344 +1,269 @@
-/* The table of conditions, and a stray's way from its finding to its verdict. */
+/* Gathers the names that a route reads and those that it does not, and compares them. */
 #include "wire/stray.h"
 
-#include "wire/json_write.h"
+#include "wire/json_field.h"
+#include "wire/near_miss.h"
 #include "wire/uri.h"
-#include "wire/word_list.h"
 
-#define JSON_TEXT(s) ((struct json_value){JSON_STRING, SLICE_LITERAL("\"" s "\"")})
-
-/* Which values restrict something. A blank one never does. */
-enum value_type {
-    VALUE_ANY,
-    VALUE_OFFSET, /* but for the words for any offset */
-    VALUE_FILTER, /* but for the words for everything */
-    VALUE_FLAG,   /* but for the words for no */
-    VALUE_STATUS, /* but for the words for success */
-    VALUE_CREATE, /* only "create" */
+enum {
+    KNOWN_MAX = 256,
+    SETS_MAX = 32,
+    VALUE_MAX_BYTES = 2048,
+    COMPARED_MAX = 10000, /* bounds the work; further unread members count as foreign */
+    UNREAD_MAX = 32,      /* further names are compared only with those of their own object */
 };
 
-/* How a stray applies to several readers. */
-enum reach {
-    REACH_EACH,
-    REACH_ONE,       /* its meaning is plain only with a single reader */
-    REACH_PARTITION, /* the first gets it, if the others append to the same partition */
+#define APPEND_ADVICE "only an item of a push or transaction takes it"
+#define PATH_ADVICE   "name it in the path, as in /api/v1/pop/queue/QUEUE/partition/PARTITION"
+
+static const struct lack {
+    enum stray_lack kind;
+    int path_name; /* the index of the path's name that it may repeat, or -1 */
+    const char *name, *advice;
+} lacks[] = {
+    {STRAY_OFFSET, -1, "expectedOffset", APPEND_ADVICE},
+    {STRAY_OFFSET, -1, "expectedPartitionId", APPEND_ADVICE},
+    {STRAY_OFFSET, -1, "previousTs", APPEND_ADVICE},
+    {STRAY_WHERE, -1, "where",
+     "use a reading queue, which you configure with the options from and where"},
+    {STRAY_ADDRESS, 0, "queue", PATH_ADVICE},
+    {STRAY_ADDRESS, 1, "partition", PATH_ADVICE},
 };
 
-static const struct condition {
-    enum stray_kind kind;
-    enum value_type type;
-    enum reach reach;
-    bool needs_reader; /* the name is too common to be a condition of a call without one */
-    const char *field, *words;
-    const char *op;     /* only a key/value operation with this name reads it; may be NULL */
-    const char *advice; /* for a route that reads it */
-} conditions[] = {
-    {STRAY_OFFSET, VALUE_OFFSET, REACH_PARTITION, false, "expectedOffset", " expectedoffset ", NULL,
-     "in the first item of each partition that is pushed to"},
-    {STRAY_OFFSET, VALUE_OFFSET, REACH_PARTITION, false, "expectedPartitionId",
-     " expectedpartitionid ", NULL, "in the first item of each partition that is pushed to"},
-    {STRAY_OFFSET, VALUE_ANY, REACH_PARTITION, false, "previousTs", " previousts ", NULL,
-     "in the first item of each partition that is pushed to"},
-    {STRAY_STATUS, VALUE_STATUS, REACH_EACH, true, "status", " status ", NULL, "in each ack"},
-    {STRAY_WHERE, VALUE_FILTER, REACH_EACH, true, "where", " where filter filters ", NULL,
-     "in a reading queue's options"},
-    {STRAY_LEASES, VALUE_ANY, REACH_ONE, false, "requiredLeases", " requiredleases ", NULL,
-     "beside operations"},
-    {STRAY_KV, VALUE_ANY, REACH_ONE, true, "expect", " expect ", NULL, "in each operation"},
-    {STRAY_KV, VALUE_FLAG, REACH_EACH, true, "required", " required ", NULL, "in each operation"},
-    {STRAY_KV, VALUE_ANY, REACH_EACH, true, "min", " min ", "\"incr\"", "in each operation"},
-    {STRAY_KV, VALUE_ANY, REACH_EACH, true, "max", " max ", "\"incr\"", "in each operation"},
-    {STRAY_REPLAY, VALUE_FLAG, REACH_ONE, false, "onlyFailedGroup", " onlyfailedgroup ", NULL,
-     "in the body"},
-    {STRAY_MODE, VALUE_CREATE, REACH_ONE, false, "mode", " mode ", NULL, "beside queue"},
+struct unread {
+    struct slice name, value; /* decoded */
+    const char *at;           /* where the value is in the body; NULL for a parameter */
+    bool may_repeat;          /* `value` is the only one under this name */
 };
 
-static const char words_for_success[] =
-    " completed complete success succeeded successful acked ack acknowledged ok done finished"
-    " processed handled consumed delivered true 200 ";
-
-struct stray {
-    struct stray *outer; /* the next open one, which covers at least as much */
-    const struct condition *condition;
-    struct slice object;           /* p is NULL for the query */
-    size_t position;               /* in the query */
-    struct slice name, text;       /* as they were sent */
-    struct json_value value;       /* for readers; absent if its meaning is not plain */
-    struct slice queue, partition; /* of the first reader */
-    size_t readers;
-    bool obeyed, repeated;
-    bool no_items; /* it covers an empty list of items */
-    bool unclear;  /* a reader may have been meant, and did not get it */
+/* Identifies an array of fields, which each item of a list reports again. */
+struct field_set {
+    const char *first, *last;
+    size_t count;
 };
 
-static bool value_restricts(enum value_type type, struct slice text)
+/* One handler runs at a time, so a request needs no memory of its own for this. */
+static thread_local struct {
+    struct input *input; /* NULL between searches */
+    unsigned lacks;
+    const struct slice *path;
+    const char *last_object; /* of is_member_of_message() */
+    bool last_is_message;
+    size_t known_count, set_count, unread_count, compared;
+    const char *known[KNOWN_MAX];
+    struct field_set sets[SETS_MAX];
+    struct unread unread[UNREAD_MAX];
+} search;
+
+void stray_begin(unsigned lacked, const struct slice *path)
 {
-    switch (type) {
-    case VALUE_OFFSET:
-        if (slice_is(text, "*") || slice_is(text, "-1") || word_is_listed(text, " any "))
-            return false;
-        break;
-    case VALUE_FILTER:
-        if (slice_is(text, "*") || word_is_listed(text, " all true" WORDS_FOR_NO))
-            return false;
-        break;
-    case VALUE_FLAG:
-        return !word_is_blank(text) && !word_is_listed(text, WORDS_FOR_NO);
-    case VALUE_STATUS: /* false is not blank here: it reports a failure */
-        return slice_is(text, "false") ||
-               (!word_is_blank(text) && !word_is_listed(text, words_for_success));
-    case VALUE_CREATE:
-        return word_is_listed(text, " create ");
-    case VALUE_ANY:
-        break;
-    }
-    return !word_is_blank(text);
+    search.input = input_current();
+    search.lacks = lacked;
+    search.path = path;
+    search.last_object = NULL;
+    search.known_count = search.set_count = search.unread_count = search.compared = 0;
 }
 
-/* The value as its reader expects it. */
-static struct json_value value_for_readers(enum value_type type, struct json_value sent,
-                                           struct slice text)
+static bool is_searching(void)
 {
-    const struct json_value unclear = {0};
-    if (type == VALUE_CREATE)
-        return JSON_TEXT("create");
-    if (type == VALUE_FLAG)
-        return word_is_listed(text, " true 1 yes on ")
-                   ? (struct json_value){JSON_TRUE, SLICE_LITERAL("true")}
-                   : unclear;
-    if (type != VALUE_STATUS)
-        return sent;
-    if (word_is_listed(text, " failed "))
-        return JSON_TEXT("failed");
-    if (word_is_listed(text, " retry "))
-        return JSON_TEXT("retry");
-    return word_is_listed(text, " dlq ") ? JSON_TEXT("dlq") : unclear;
+    return search.input != NULL && search.input == input_current();
 }
 
-static const struct condition *condition_named(unsigned kinds, struct slice name)
+void stray_know_name(const char *name)
 {
-    char word[WORD_SIZE];
-    word_of(name, word);
-    for (size_t i = 0; i < sizeof conditions / sizeof *conditions; i++)
-        if ((kinds & conditions[i].kind) != 0 && strstr(conditions[i].words, word) != NULL)
-            return &conditions[i];
-    return NULL;
+    if (is_searching() && search.known_count < KNOWN_MAX)
+        search.known[search.known_count++] = name;
 }
 
-bool stray_fits(unsigned kinds, struct slice name, struct slice text)
+void stray_know_fields(const struct json_field *fields, size_t count)
 {
-    const struct condition *condition = condition_named(kinds, name);
-    return condition != NULL && value_restricts(condition->type, text);
-}
-
-/* Returns false. */
-static bool refusal_write(const struct input *input, const struct condition *condition,
-                          struct slice name, struct err *err)
-{
-    if (condition->kind == STRAY_WHERE)
-        return err_set(err,
-                       "%.*s is not supported here, so nothing was changed; use a reading queue, "
-                       "which you configure with the options from and where",
-                       INPUT_QUOTE(name));
-    if ((input->conditions_read & condition->kind) == 0)
-        return err_set(err,
-                       "%.*s is not supported here, so nothing was changed; leave it out to act "
-                       "without it",
-                       INPUT_QUOTE(name));
-    return err_set(err, "%.*s cannot be obeyed as it was sent, so nothing was changed; send %s %s",
-                   INPUT_QUOTE(name), condition->field, condition->advice);
-}
-
-static void stray_refuse(struct input *input, const struct stray *stray)
-{
-    struct err err;
-    if (input->refusal != NULL)
+    if (count == 0 || !is_searching() || search.set_count == SETS_MAX)
         return;
-    (void)refusal_write(input, stray->condition, stray->name, &err);
-    (void)err_prefix(&err, "%s", stray->object.p != NULL ? "bad body" : "bad query");
-    input->refusal = arena_cstr(input->arena, slice_of(err.text));
-}
-
-/* For a stray that was not obeyed, and that no reader has missed. */
-static bool stray_is_harmless(const struct input *input, const struct stray *stray)
-{
-    const struct condition *condition = stray->condition;
-    if (stray->readers == 0)
-        return (condition->needs_reader || stray->no_items) &&
-               (input->conditions_read & condition->kind) != 0;
-    /* A word such as "partial" only sums up the acks, which all have a status of their own. */
-    return stray->repeated || (condition->type == VALUE_STATUS && !json_present(stray->value));
-}
-
-/* Gives the innermost stray its verdict. */
-static void stray_close(struct input *input)
-{
-    const struct stray *stray = input->strays;
-    bool in_query = stray->object.p == NULL;
-    input->strays = stray->outer;
-    if (in_query && input_has_read_parameter(input, stray->position))
-        return;
-    if (stray->unclear || !(stray->obeyed || stray_is_harmless(input, stray))) {
-        stray_refuse(input, stray);
-    } else if (stray->obeyed) {
-        input_warn_in(input, "%.*s was obeyed, but should be sent as %s %s",
-                      INPUT_QUOTE(stray->name), stray->condition->field, stray->condition->advice);
-        if (in_query)
-            input_set_parameter_read(input, stray->position);
-    } else if (!in_query) { /* an unread parameter gets the usual warning */
-        input_ignore_in(input, INPUT_UNUSED_FIELD, INPUT_QUOTE(stray->name));
-    }
-}
-
-static void strays_close_outside(struct input *input, const char *object)
-{
-    while (input->strays != NULL && input->strays->object.p != NULL &&
-           (uintptr_t)object - (uintptr_t)input->strays->object.p >= input->strays->object.n)
-        stray_close(input);
-}
-
-/* An object keeps one stray of a condition, which bounds the work for each reader. */
-static void stray_open(struct input *input, struct stray stray)
-{
-    for (const struct stray *open = input->strays; open != NULL; open = open->outer) {
-        if (open->condition != stray.condition || open->object.p != stray.object.p)
-            continue;
-        if (!slice_equal(open->text, stray.text) &&
-            (input->conditions_read & stray.condition->kind) != 0)
-            stray_refuse(input, &stray);
-        else if (stray.object.p != NULL)
-            input_ignore_in(input, INPUT_UNUSED_FIELD, INPUT_QUOTE(stray.name));
-        return;
-    }
-    stray.outer = input->strays;
-    stray.name = arena_copy(input->arena, stray.name);
-    stray.value = value_for_readers(stray.condition->type, stray.value, stray.text);
-    input->strays = arena_alloc(input->arena, sizeof stray);
-    *input->strays = stray;
-}
-
-/* Text that is not JSON counts as a string. */
-static struct json_value value_of_parameter(struct slice text, struct arena *arena)
-{
-    struct json_value value;
-    struct buf quoted = {0};
-    if (json_validate(text, &value, NULL))
-        return value;
-    json_write_string(&quoted, text);
-    value = (struct json_value){JSON_STRING, arena_copy(arena, buf_slice(&quoted))};
-    buf_free(&quoted);
-    return value;
-}
-
-void stray_begin(struct input *input, unsigned reads, unsigned lacks)
-{
-    const char *p = input->query.p, *end = p + input->query.n;
-    struct slice name, text;
-    input->conditions_read = reads;
-    input->conditions_lacked = lacks;
-    for (size_t i = 0; (reads | lacks) != 0 && uri_pair(&p, end, &name, &text); i++) {
-        (void)!uri_decode(name, true, input->arena, &name); /* malformed text stays as it is */
-        const struct condition *condition = condition_named(reads | lacks, name);
-        if (condition == NULL)
-            continue;
-        (void)!uri_decode(text, true, input->arena, &text);
-        if (condition->type == VALUE_FLAG && text.n == 0)
-            text = SLICE_LITERAL("true");
-        if (!value_restricts(condition->type, text))
-            continue;
-        stray_open(input, (struct stray){.condition = condition,
-                                         .position = i,
-                                         .name = name,
-                                         .text = text,
-                                         .value = value_of_parameter(text, input->arena)});
-    }
-}
-
-enum stray_verdict stray_find(struct input *input, struct slice object, struct slice name,
-                              struct json_value value, struct err *err)
-{
-    const struct condition *condition =
-        condition_named(input->conditions_read | input->conditions_lacked, name);
-    if (condition == NULL)
-        return STRAY_NONE;
-    struct slice text = json_prose(value, input->arena);
-    if (!value_restricts(condition->type, text))
-        return STRAY_NONE;
-    if ((input->conditions_lacked & condition->kind) != 0) {
-        (void)refusal_write(input, condition, name, err);
-        return STRAY_REFUSED;
-    }
-    strays_close_outside(input, object.p);
-    stray_open(
-        input,
-        (struct stray){
-            .condition = condition, .object = object, .name = name, .text = text, .value = value});
-    return STRAY_HELD;
-}
-
-/* NULL if the fields do not read this name. */
-static struct json_value *field_value(const struct json_field *fields, size_t count,
-                                      const char *name)
-{
+    const struct field_set set = {fields[0].name, fields[count - 1].name, count};
+    for (const struct field_set *seen = search.sets; seen < search.sets + search.set_count; seen++)
+        if (seen->first == set.first && seen->last == set.last && seen->count == count)
+            return;
+    search.sets[search.set_count++] = set;
     for (size_t i = 0; i < count; i++)
-        if (strcmp(fields[i].name, name) == 0)
-            return fields[i].out;
-    return NULL;
+        stray_know_name(fields[i].name);
 }
 
-static struct slice field_raw(const struct json_field *fields, size_t count, const char *name)
+/* The known name that is nearest to a name so far. */
+struct nearest {
+    enum near_miss miss;
+    const char *name;
+};
+
+static bool nearest_update(struct nearest *nearest, struct slice sent, const char *known)
 {
-    const struct json_value *value = field_value(fields, count, name);
-    return value != NULL && json_present(*value) ? value->raw : (struct slice){0};
+    enum near_miss miss = near_miss_of(sent, known);
+    if (miss <= nearest->miss)
+        return false;
+    *nearest = (struct nearest){miss, known};
+    return true;
 }
 
-/* Counts a reader, and returns whether it could be meant. */
-static bool stray_meet(struct stray *stray, const struct json_field *fields, size_t count)
+static bool is_empty(struct json_value value)
 {
-    struct slice queue = field_raw(fields, count, "queue");
-    struct slice partition = field_raw(fields, count, "partition");
-    if (partition.n == 0)
-        partition = SLICE_LITERAL("\"Default\"");
-    if (stray->readers++ == 0) {
-        stray->queue = queue;
-        stray->partition = partition;
-        return true;
+    if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
+        return slice_trim((struct slice){value.raw.p + 1, value.raw.n - 2}).n == 0;
+    return !json_present(value) || slice_is(value.raw, "\"\"");
+}
+
+/* Programs ack or forward a delivered message whole, so these members say nothing to the route. */
+static bool is_member_of_message(struct json_value object, struct slice name)
+{
+    static const char *const members[] = {"id",      "queue",      "partition",     "offset",
+                                          "leaseId", "traceId",    "consumerGroup", "headers",
+                                          "data",    "partitionId"};
+    struct json_value id, partition_id;
+    const struct json_field address[] = {{"transactionId", &id}, {"partitionId", &partition_id}};
+    if (object.raw.p != search.last_object) { /* which keeps the cost linear */
+        search.last_object = object.raw.p;
+        search.last_is_message = json_pick(object, JSON_FIELDS(address), NULL) &&
+                                 json_present(id) && json_present(partition_id);
     }
-    if (stray->condition->reach == REACH_EACH)
-        return true;
-    bool follows = stray->condition->reach == REACH_PARTITION && slice_equal(queue, stray->queue) &&
-                   slice_equal(partition, stray->partition);
-    stray->unclear |= stray->obeyed && !follows;
+    for (size_t i = 0; search.last_is_message && i < sizeof members / sizeof *members; i++)
+        if (slice_is(name, members[i]))
+            return true;
     return false;
 }
 
-void stray_offer(struct input *input, const char *object, const struct json_field *fields,
-                 size_t count)
+static void refuse_misspelled(struct slice name, const char *right)
 {
-    strays_close_outside(input, object);
-    for (struct stray *stray = input->strays; stray != NULL; stray = stray->outer) {
-        const struct condition *condition = stray->condition;
-        struct json_value *own = field_value(fields, count, condition->field);
-        const struct json_value *items = field_value(fields, count, "items");
-        stray->no_items |= items != NULL && items->type == JSON_ARRAY && word_is_blank(items->raw);
-        if (own == NULL || (input->conditions_read & condition->kind) == 0 ||
-            (condition->op != NULL && !slice_is(field_raw(fields, count, "op"), condition->op)))
+    input_refuse_in(search.input, "\"%.*s\" is not read; send %s", INPUT_QUOTE(name), right);
+}
+
+/* Whether a member with this name is kept already, as for each item of a list. */
+static bool unread_repeats(struct slice name, struct json_value value)
+{
+    for (struct unread *seen = search.unread; seen < search.unread + search.unread_count; seen++) {
+        if (!slice_equal(seen->name, name))
             continue;
-        bool meant = stray_meet(stray, fields, count);
-        if (json_present(*own)) {
-            stray->repeated |= slice_equal(json_prose(*own, input->arena), stray->text) ||
-                               slice_equal(own->raw, stray->value.raw);
-        } else if (meant && json_present(stray->value)) {
-            *own = stray->value;
-            stray->obeyed = true;
-        } else {
-            stray->unclear |= meant;
-        }
+        seen->may_repeat =
+            seen->may_repeat && slice_equal(seen->value, json_prose(value, search.input->arena));
+        return true;
+    }
+    return false;
+}
+
+/* Keeps a member until all names are known. The body may be gone by then. */
+static void unread_add(struct slice name, struct json_value value)
+{
+    struct arena *arena = search.input->arena;
+    bool is_long = value.raw.n > VALUE_MAX_BYTES;
+    if (search.unread_count == UNREAD_MAX)
+        return;
+    struct slice text = is_long ? SLICE_LITERAL("") : arena_copy(arena, json_prose(value, arena));
+    search.unread[search.unread_count++] =
+        (struct unread){arena_copy(arena, name), text, value.raw.p, !is_long};
+}
+
+void stray_consider(struct json_value object, const struct json_field *fields, size_t count,
+                    struct slice name, struct json_value value)
+{
+    if (!is_searching() || search.input->refusal != NULL || search.compared == COMPARED_MAX ||
+        is_empty(value) || is_member_of_message(object, name) || unread_repeats(name, value))
+        return;
+    search.compared++;
+    struct nearest nearest = {0};
+    const struct json_value *read = NULL;
+    for (size_t i = 0; i < count; i++)
+        if (nearest_update(&nearest, name, fields[i].name))
+            read = fields[i].out;
+    if (nearest.miss == MISS_FOREIGN)
+        unread_add(name, value);
+    else if (read == NULL || !slice_equal(read->raw, value.raw))
+        refuse_misspelled(name, nearest.name);
+}
+
+/* Whether the query or the top of the body has the same value in a place that is read. */
+static bool is_repeat(const struct unread *unread, const char *known, struct slice read_body)
+{
+    struct input *input = search.input;
+    struct slice name, text;
+    struct json_value body, member;
+    const char *p = input->query.p, *end = p + input->query.n;
+    for (size_t i = 0; uri_pair(&p, end, &name, &text); i++)
+        if (input_has_read_parameter(input, i) && slice_is(name, known))
+            return uri_decode(text, true, input->arena, &text) && slice_equal(text, unread->value);
+    if (!json_field_document(read_body, &body, NULL) ||
+        !json_pick(body, &(struct json_field){known, &member}, 1, NULL) || !json_present(member))
+        return false;
+    for (size_t i = 0; i < search.unread_count; i++)
+        if (slice_is(search.unread[i].name, known) && search.unread[i].at == member.raw.p)
+            return false;
+    return slice_equal(json_prose(member, input->arena), unread->value);
+}
+
+static void unread_judge(const struct unread *unread, struct slice read_body)
+{
+    struct nearest nearest = {0};
+    const struct lack *lack = NULL;
+    for (size_t i = 0; i < sizeof lacks / sizeof *lacks; i++)
+        if ((search.lacks & lacks[i].kind) != 0 &&
+            nearest_update(&nearest, unread->name, lacks[i].name))
+            lack = &lacks[i];
+    for (size_t i = 0; i < search.known_count; i++)
+        if (nearest_update(&nearest, unread->name, search.known[i]))
+            lack = NULL;
+    if (nearest.miss == MISS_FOREIGN || search.input->refusal != NULL)
+        return;
+    if (lack != NULL) {
+        if (lack->path_name < 0 || !slice_equal(unread->value, search.path[lack->path_name]))
+            input_refuse_in(search.input, "\"%.*s\" is not supported here; %s",
+                            INPUT_QUOTE(unread->name), lack->advice);
+    } else if (unread->may_repeat && is_repeat(unread, nearest.name, read_body)) {
+        return;
+    } else if (slice_is(unread->name, nearest.name)) {
+        input_refuse_in(search.input,
+                        "%s is not read here, in %s; move it to its place in the request",
+                        nearest.name, unread->at == NULL ? "the query" : "this part of the body");
+    } else {
+        refuse_misspelled(unread->name, nearest.name);
     }
 }
 
-void stray_end(struct input *input)
+static void query_judge(struct slice read_body)
 {
-    while (input->strays != NULL)
-        stray_close(input);
+    struct input *input = search.input;
+    struct unread unread = {.may_repeat = true};
+    const char *p = input->query.p, *end = p + input->query.n;
+    for (size_t i = 0; i < INPUT_MAX_PARAMETERS && uri_pair(&p, end, &unread.name, &unread.value);
+         i++) {
+        /* A name without '=' is a flag, and so not empty. */
+        bool empty = unread.value.n == 0 && unread.value.p == unread.name.p + unread.name.n + 1;
+        if (empty || input_has_read_parameter(input, i))
+            continue;
+        /* Malformed text stays as it is. */
+        (void)!uri_decode(unread.name, true, input->arena, &unread.name);
+        (void)!uri_decode(unread.value, true, input->arena, &unread.value);
+        unread_judge(&unread, read_body);
+    }
+}
+
+static void unread_add_body(struct slice text)
+{
+    struct json_value body, key, value;
+    if (!json_field_document(text, &body, NULL) || body.type != JSON_OBJECT)
+        return;
+    for (struct json_iter it = json_iterate(body);
+         search.unread_count < UNREAD_MAX && json_next_member(&it, &key, &value);)
+        if (!is_empty(value))
+            unread_add(json_prose(key, search.input->arena), value);
+}
+
+void stray_end(struct input *input, struct slice body)
+{
+    if (search.input != input)
+        return;
+    if (input->body_unread) {
+        unread_add_body(body);
+        body = (struct slice){"", 0};
+    }
+    if (input->query.n > 0)
+        query_judge(body);
+    for (size_t i = 0; i < search.unread_count; i++)
+        unread_judge(&search.unread[i], body);
+    search.input = NULL;
 }

@@ -1,55 +1,35 @@
-/* Stray conditions: those that a client has misspelled, or sent where the route does not read them.
+/* Strays: fields and query parameters that a route does not read, although they were meant for it.
  *
- * An unread field or query parameter is a stray if it has the name of one of the call's conditions,
- * ignoring letter case, '_' and '-', and its value restricts something. A stray is never lost:
+ * An unread name is a stray if it is, or nearly is (wire/near_miss.h), a name that the route reads
+ * anywhere in the request, or one that it lacks. A stray refuses the request, unless its value is
+ * empty or repeats the one that is read. Every other unread name is foreign.
  *
- * - It covers the object that holds it, and the objects inside. One in the query covers them all.
- * - A covered object is a reader if the route picks the condition from it.
- * - The stray is obeyed if its meaning is plain: the readers without a value of their own get it.
- * - It is ignored with a warning if a reader has the same value.
- * - Otherwise the request is refused.
- *
- * json_field.h finds and offers strays, so a route only lists its conditions. It must finish the
- * objects inside one object before it picks from an object outside. */
+ * The readers of json_field.h and uri.h report the names, so a route needs no code for this. */
 #ifndef WIRE_STRAY_H
 #define WIRE_STRAY_H
 
 #include "wire/input.h"
 #include "wire/json.h"
 
-/* Bits of a set. stray.c has their names and rules. */
-enum stray_kind {
-    STRAY_OFFSET = 1 << 0, /* expectedOffset, expectedPartitionId and previousTs */
-    STRAY_STATUS = 1 << 1, /* of an ack */
-    STRAY_WHERE = 1 << 2,
-    STRAY_LEASES = 1 << 3, /* requiredLeases */
-    STRAY_KV = 1 << 4,     /* expect, required, min and max */
-    STRAY_REPLAY = 1 << 5, /* onlyFailedGroup */
-    STRAY_MODE = 1 << 6,   /* of configure */
+/* Bits of a set: names that a client may expect a route to read. */
+enum stray_lack {
+    STRAY_OFFSET = 1 << 0,  /* expectedOffset, expectedPartitionId and previousTs */
+    STRAY_WHERE = 1 << 1,   /* a filter of messages */
+    STRAY_ADDRESS = 1 << 2, /* queue and partition, which are the path's first two names */
 };
 
-/* Whether a member with this name, and this text as its value, would be a stray of these kinds. */
-bool stray_fits(unsigned kinds, struct slice name, struct slice text);
+/* Starts the search for the current input. `path` has the path's names, until stray_end(). */
+void stray_begin(unsigned lacks, const struct slice *path);
 
-/* Sets the call's conditions, and finds the strays in the query. `lacks` are conditions that a
- * client may expect, but that the route never reads. */
-void stray_begin(struct input *input, unsigned reads, unsigned lacks);
+/* Report what the route reads. The names must last until stray_end(). */
+void stray_know_name(const char *name);
+void stray_know_fields(const struct json_field *fields, size_t count);
 
-enum stray_verdict {
-    STRAY_NONE,    /* the member is no stray */
-    STRAY_HELD,    /* it is offered to readers, and gets its warning later */
-    STRAY_REFUSED, /* err is set */
-};
+/* Reports a member of an object that is none of the fields picked from it. */
+void stray_consider(struct json_value object, const struct json_field *fields, size_t count,
+                    struct slice name, struct json_value value);
 
-/* Judges an unread member of an object. */
-enum stray_verdict stray_find(struct input *input, struct slice object, struct slice name,
-                              struct json_value value, struct err *err);
-
-/* Gives the strays that cover an object to the fields that were just picked from it. */
-void stray_offer(struct input *input, const char *object, const struct json_field *fields,
-                 size_t count);
-
-/* Once the request has been read: warns of each stray, or sets input->refusal. */
-void stray_end(struct input *input);
+/* Ends the search, if it is the input's, and refuses the input if it has a stray. */
+void stray_end(struct input *input, struct slice body);
 
 #endif

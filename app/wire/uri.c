@@ -1,7 +1,7 @@
 /* Request targets: path segments and query parameters. */
 #include "wire/uri.h"
 
-#include "wire/input.h"
+#include "wire/stray.h"
 
 #include <openssl/crypto.h>
 #include <stdckdint.h>
@@ -96,6 +96,7 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
     const char *p = query.p, *end = query.p + query.n;
     struct slice key, raw, last = {0};
     *found = false;
+    stray_know_name(name);
     for (size_t position = 0; uri_pair(&p, end, &key, &raw); position++) {
         struct slice decoded;
         /* A malformed escape anywhere is refused: what the client meant is not known. */
@@ -103,7 +104,7 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
             return err_set(err, "query parameter %.*s: malformed percent escape", SLICE_ARGS(key));
         if (slice_is(decoded, name)) {
             if (*found && !slice_equal(last, raw))
-                input_ignore("query parameter %s has several values; the last one was used", name);
+                input_refuse("query parameter %s has several values; send only one", name);
             input_mark_parameter(query, position);
             last = raw;
             *found = true;

@@ -23,8 +23,8 @@ size_t uri_segments(struct slice path, struct slice *segments, size_t max);
 /* Takes the next name=value pair off the query; a pair without '=' has an empty value. */
 bool uri_pair(const char **p, const char *end, struct slice *name, struct slice *value);
 
-/* Finds a query parameter; name and value are decoded. The last of several wins. False with err
- * when an escape in the query is malformed. *found is false when the parameter is not there. */
+/* Finds a query parameter; name and value are decoded. Two values refuse the request. False with
+ * err when an escape in the query is malformed. *found is false when the parameter is not there. */
 [[nodiscard]] bool uri_param(struct slice query, const char *name, struct arena *arena,
                              struct slice *value, bool *found, struct err *err);
 

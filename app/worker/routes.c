@@ -79,37 +79,35 @@ struct route {
 };
 
 #define FILTERS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define LACKS_OF_POP (STRAY_WHERE | STRAY_ADDRESS)
 
 /* The first row that matches takes the request, so the busiest routes come first. */
 static const struct route routes[] = {
     {"POST", "api/v1/push", ACCESS_WRITE, WORK_PUSH, push_handle, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_OFFSET}},
+     .conditions = CONDITIONS_IGNORED},
     {"GET", "api/v1/pop/queue/:/partition/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_partition,
-     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE},
+     .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .change = {.lacks = LACKS_OF_POP},
      .labels = {.queue_part = 1, .long_poll = true}},
     {"GET", "api/v1/pop/queue/:", ACCESS_READ_WRITE, WORK_POP, pop_handle_queue, .reach = BY_QUEUE,
-     .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE},
+     .flags = ROUTE_NO_HEAD, .change = {.lacks = LACKS_OF_POP},
      .labels = {.queue_part = 1, .long_poll = true}},
     {"GET", "api/v1/pop", ACCESS_READ_WRITE, WORK_POP, pop_handle_discovery, .reach = BY_QUEUE,
-     .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE}, .labels = {.long_poll = true}},
+     .flags = ROUTE_NO_HEAD, .change = {.lacks = LACKS_OF_POP}, .labels = {.long_poll = true}},
     {"POST", "api/v1/pop/queues", ACCESS_READ_WRITE, WORK_POP, pop_handle_list, .reach = BY_QUEUE,
      .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_WHERE},
      .labels = {.long_poll = true}},
     {"POST", "api/v1/ack", ACCESS_READ_WRITE, WORK_ACK, ack_handle_single, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS}},
+     .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/ack/batch", ACCESS_READ_WRITE, WORK_ACK, ack_handle_batch, .reach = BY_QUEUE,
-     .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS | STRAY_WHERE}},
-    /* A refused extension would let the lease expire, and the work run twice. A lease id lets its
-     * holder settle messages, so it is masked, as in the access log. */
+     .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_WHERE}},
+    /* A lease id lets its holder settle messages, so it is masked, as in the access log. */
     {"POST", "api/v1/lease/:/extend", ACCESS_READ_WRITE, WORK_RENEWAL, lease_handle_extend,
      .reach = BY_QUEUE, .flags = ROUTE_UNGUARDED,
      .labels = {.masked_path = "/api/v1/lease/*/extend"}},
     {"POST", "api/v1/transaction", ACCESS_READ_WRITE, WORK_TRANSACTION, transaction_handle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
-     .change = {.reads = STRAY_OFFSET | STRAY_STATUS | STRAY_LEASES | STRAY_KV}},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_OFFSET}},
     {"POST", "api/v1/configure", ACCESS_READ_WRITE, WORK_CONTROL, configure_handle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
-     .change = {.field = FIELD_MODE, .reads = STRAY_MODE}},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT, .change = {.field = FIELD_MODE}},
     {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, .reach = BY_QUEUE},
     {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply,
      .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
@@ -127,7 +125,7 @@ static const struct route routes[] = {
     {"POST", "api/v1/dlq/replay", ACCESS_READ_WRITE, WORK_BULK, dlq_handle_bulk_replay,
      .reach = BY_QUEUE, .change = {.has_dry_run = true}},
     {"POST", "api/v1/dlq/:/replay", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_replay,
-     .reach = BY_QUEUE, .change = {.reads = STRAY_REPLAY, .lacks = STRAY_OFFSET}},
+     .reach = BY_QUEUE, .change = {.lacks = STRAY_OFFSET}},
     {"GET", "api/v1/resources/queues", ACCESS_READ, WORK_REPORT, resources_handle_queues,
      .reach = BY_QUEUE},
     {"GET", "api/v1/resources/queues/:", ACCESS_READ, WORK_GLANCE, resources_handle_queue,
@@ -221,7 +219,7 @@ static const struct route routes[] = {
     {"DELETE", "api/v1/messages/:/:", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_delete,
      .reach = BY_QUEUE, .deletion = {.path_fields = {"partitionId", "transactionId"}}},
     {"POST", "api/v1/messages/:/:/retry", ACCESS_READ_WRITE, WORK_CONTROL, dlq_handle_retry,
-     .reach = BY_QUEUE, .change = {.reads = STRAY_REPLAY, .lacks = STRAY_OFFSET}},
+     .reach = BY_QUEUE, .change = {.lacks = STRAY_OFFSET}},
     {"POST", "api/v1/messages/:/:/dlq", ACCESS_READ_WRITE, WORK_CONTROL, message_handle_dead_letter,
      .reach = BY_QUEUE, .change = {TARGET_GROUPS, .field = FIELD_GROUP, .ids = IDS_OF_CURSOR}},
     {"GET", "api/v1/jobs/:", ACCESS_READ, WORK_REPORT, jobs_handle_list, .reach = BY_QUEUE},
@@ -247,7 +245,7 @@ static const struct route routes[] = {
     {"GET", "api/v1/traces/:/:", ACCESS_READ, WORK_CONTROL, traces_handle_message,
      .reach = BY_QUEUE},
     {"POST", "api/v1/kv", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_batch, .reach = BY_TENANT,
-     .conditions = CONDITIONS_READ, .change = {.reads = STRAY_KV}},
+     .conditions = CONDITIONS_READ},
     {"GET", "api/v1/kv/:/*", ACCESS_READ, WORK_KEYS, kv_handle_get, .reach = BY_TENANT},
     {"PUT", "api/v1/kv/:/*", ACCESS_READ_WRITE, WORK_KEYS, kv_handle_put, .reach = BY_TENANT,
      .conditions = CONDITIONS_READ, .change = {.field = FIELD_EXPECT}},
@@ -304,7 +302,7 @@ static const struct route routes[] = {
     {"GET", "api/v1/ephemeral/pop", ACCESS_READ_WRITE, WORK_EPHEMERAL_POP, ephemeral_handle_pop,
      .reach = BY_QUEUE, .flags = ROUTE_NO_HEAD, .change = {.lacks = STRAY_WHERE}},
     {"POST", "api/v1/ephemeral/ack", ACCESS_READ_WRITE, WORK_RENEWAL, ephemeral_handle_ack,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED, .change = {.reads = STRAY_STATUS}},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/ephemeral/configure", ACCESS_READ_WRITE, WORK_CONTROL,
      ephemeral_handle_configure, .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT},
     {"POST", "api/v1/ephemeral/reset", ACCESS_READ_WRITE, WORK_BULK, ephemeral_handle_reset,
@@ -336,11 +334,9 @@ static const struct route routes[] = {
     {"POST", "streams/v1/claim", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_claim,
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED},
     {"POST", "streams/v1/cycle", ACCESS_READ_WRITE, WORK_STREAM, streams_handle_cycle,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
-     .change = {.reads = STRAY_STATUS, .lacks = STRAY_OFFSET}},
+     .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED, .change = {.lacks = STRAY_OFFSET}},
     {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, .reach = NO_DATA},
-    {"GET", "api/v1/whoami", ACCESS_ANY_ROLE, WORK_WATCH, tenancy_handle_whoami,
-     .reach = BY_QUEUE},
+    {"GET", "api/v1/whoami", ACCESS_ANY_ROLE, WORK_WATCH, tenancy_handle_whoami, .reach = BY_QUEUE},
     {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, .reach = NO_DATA},
     {"GET", "api/v1/status", ACCESS_READ, WORK_REPORT, status_handle_overall, .reach = ALL_TENANTS},
     {"GET", "api/v1/status/queues", ACCESS_READ, WORK_REPORT, status_handle_queues,
@@ -407,9 +403,8 @@ static bool route_matches(const char *pattern, struct slice path, const struct s
 /* False: refused and answered. */
 static bool route_check_change(const struct route *route, const struct route_call *c)
 {
-    stray_begin(input_current(), route->change.reads, route->change.lacks);
     if (route->flags & ROUTE_NO_HEAD)
-        return change_guard_admit(c, route->change) && change_guard_admit_unread_body(c->r);
+        return change_guard_admit(c, route->change);
     if (route->access == ACCESS_READ || strcmp(route->method, "GET") == 0 ||
         (route->flags & ROUTE_UNGUARDED))
         return true;
@@ -437,11 +432,10 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     }
     if (!request_input_begin(r))
         return;
+    stray_begin(route->change.lacks, c.names);
     if (request_head(r)->task.n > 0 && !request_is_of_task(r))
-        request_ignore(r, "header Queen-Task was ignored: it must be plain or encrypted");
-    if (!route_check_change(route, &c))
-        return;
-    if (tenancy_admit(&c, route->reach))
+        input_refuse("header Queen-Task must be plain or encrypted");
+    if (route_check_change(route, &c) && tenancy_admit(&c, route->reach))
         route->call(&c);
     request_input_end();
 }

@@ -208,13 +208,11 @@ static bool may_ignore(const struct input_screen *screen, struct slice name, str
                        INPUT_QUOTE(name),
                        g->rule.has_dry_run ? "for a dry run, send {\"dryRun\":true} as the body"
                                            : "this route has no dry run");
-    if ((g->rule.reads & STRAY_OFFSET) != 0 && strstr(version_conditions, word) != NULL &&
-        sets_condition(g, word, value))
+    if (strstr(version_conditions, word) != NULL && sets_condition(g, word, value))
         return err_set(err,
-                       "%.*s is not supported here, so nothing was changed; to append only at a "
-                       "known offset, send expectedOffset in the item%s",
-                       INPUT_QUOTE(name),
-                       (g->rule.reads & STRAY_KV) != 0 ? ", and for a key, send expect" : "");
+                       "%.*s is not supported here, so nothing was changed; for a pushed item, "
+                       "send expectedOffset, and for a key, send expect",
+                       INPUT_QUOTE(name));
     if (sets_condition(g, word, value) || selects_part(g, word, name, value))
         return err_set(err,
                        "%.*s would narrow the action, but is not supported here, so nothing was "
@@ -256,27 +254,6 @@ bool change_guard_admit(const struct route_call *c, struct change_rule rule)
         if (!may_ignore(&g->screen, name, value, &err) &&
             !(rule.target != TARGET_NONE && repeats_body(c->r, name, value))) {
             request_answer_error(c->r, 400, "query parameter %s", err.text);
-            return false;
-        }
-    }
-    return true;
-}
-
-bool change_guard_admit_unread_body(struct request *r)
-{
-    struct input *input = input_current();
-    struct json_value body, key, value;
-    struct err err;
-    if (!input->body_unread || input->conditions_lacked == 0)
-        return true;
-    bool is_object = json_field_document(request_body(r), &body, NULL) && body.type == JSON_OBJECT;
-    input->body_unread = true;
-    if (!is_object)
-        return true;
-    for (struct json_iter it = json_iterate(body); json_next_member(&it, &key, &value);) {
-        if (stray_find(input, body.raw, json_prose(key, input->arena), value, &err) ==
-            STRAY_REFUSED) {
-            request_answer_error(r, 400, "bad body: %s", err.text);
             return false;
         }
     }

@@ -1,6 +1,6 @@
 /* Refuses input that would have narrowed a change if the route did not ignore it: a dry run, a
  * condition or a selector. It knows such input by name, and other unused input only gets a warning.
- * A condition that the API has, such as expectedOffset, follows the rule of wire/stray.h.
+ * A name that the route knows, such as expectedOffset, follows the rule of wire/stray.h.
  * The query and the body of a DELETE have the stricter delete_guard.h instead. */
 #ifndef WORKER_CHANGE_GUARD_H
 #define WORKER_CHANGE_GUARD_H
@@ -51,8 +51,7 @@ struct change_rule {
     enum change_field field;
     unsigned ids;       /* the kinds that the handler must check: change_guard_ids() */
     bool spans_tenants; /* so the caller's own tenant selects a part too */
-    unsigned reads,
-        lacks; /* sets of enum stray_kind, for stray_begin(); also of a route that reads */
+    unsigned lacks;     /* a set of enum stray_lack; also of a route that reads */
 };
 
 /* These return false if the request was refused and answered. */
@@ -61,9 +60,6 @@ struct change_rule {
 /* Checks the query now, and each field that the handler's json_field_pick() does not know.
  * The names in the path must be a group, a queue and a partition in this order, or ids. */
 [[nodiscard]] bool change_guard_admit(const struct route_call *c, struct change_rule rule);
-
-/* Checks the body of a GET, which no handler reads, for the conditions that the route lacks. */
-[[nodiscard]] bool change_guard_admit_unread_body(struct request *r);
 
 /* The ids that the guard has let pass so far. The handler calls it after reading the body. */
 const struct change_id *change_guard_ids(void);

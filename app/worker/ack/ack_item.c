@@ -12,7 +12,7 @@ bool ack_item_takes_delay(const struct ack_item *item)
 {
     if (item->status == ACK_FAILED || item->status == ACK_RETRY)
         return true;
-    input_ignore("delaySeconds was ignored: it needs the status failed or retry");
+    input_refuse("delaySeconds needs the status failed or retry");
     return false;
 }
 
@@ -31,6 +31,8 @@ void ack_item_set_delay(struct ack_item *item, double seconds)
     }
 }
 
+/* The work is done, and a refused ack would repeat it. So a result that cannot be kept only warns.
+ */
 void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *arena, bool is_job,
                          struct slice json)
 {

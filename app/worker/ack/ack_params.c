@@ -17,8 +17,8 @@ enum ack_status ack_status_of(struct json_value v, struct slice text)
     if (slice_is(text, "dlq"))
         return ACK_DLQ;
     if (!slice_is(text, "failed"))
-        input_warn("status \"%.*s\" is not completed, failed, retry or dlq, and counts as failed",
-                   INPUT_QUOTE(text));
+        input_ignore("status \"%.*s\" is not completed, failed, retry or dlq, and counts as failed",
+                     INPUT_QUOTE(text));
     return ACK_FAILED;
 }
 
@@ -32,7 +32,7 @@ void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *i
     if (json_field_number(v, "delaySeconds", arena, &seconds, &err))
         ack_item_set_delay(item, seconds);
     else
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
 }
 
 void ack_result_read(struct worker *w, struct json_value v, bool is_job, struct arena *arena,
@@ -48,11 +48,11 @@ void ack_offset_read(struct json_value v, int64_t job, struct ack_item *item)
     if (!json_present(v))
         return;
     if (!json_field_range(v, "offset", 0, INT64_MAX, &item->named_offset, &err))
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
     else if (job < 0)
         item->names_offset = true;
     else if (item->named_offset != job)
-        input_ignore("offset was ignored: the partitionId names a job at another offset");
+        input_refuse("offset must be that of the job that partitionId names, or be left out");
 }
 
 void ack_unstarted_read(struct json_value v, struct ack_item *item)
@@ -61,20 +61,16 @@ void ack_unstarted_read(struct json_value v, struct ack_item *item)
     if (!json_present(v))
         return;
     if (!json_field_bool(v, "unstarted", &item->unstarted, &err))
-        input_ignore("%s, so it was ignored", err.text);
-    if (item->unstarted && item->status != ACK_RETRY) {
-        input_ignore("unstarted was ignored: it needs the status retry");
-        item->unstarted = false;
-    }
-    if (item->unstarted && item->reason.n > 0) {
-        input_ignore("error was ignored: an unstarted message keeps its last error");
-        item->reason = (struct slice){0};
-    }
+        input_refuse("%s", err.text);
+    if (item->unstarted && item->status != ACK_RETRY)
+        input_refuse("unstarted needs the status retry");
+    if (item->unstarted && item->reason.n > 0)
+        input_refuse("error cannot be combined with unstarted, which keeps the last error");
 }
 
 struct ack_fields {
     struct json_value transaction_id, partition_id, status, lease_id, reason, delay, result;
-    struct json_value unstarted, offset;
+    struct json_value unstarted, offset, group;
 };
 
 static bool ack_item_read(const struct ack_call *call, struct ack_item *item, struct json_value v,
@@ -90,10 +86,10 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
                                         {"delaySeconds", &f.delay},
                                         {"result", &f.result},
                                         {"unstarted", &f.unstarted},
-                                        {"consumerGroup", NULL},
+                                        {"consumerGroup", &f.group},
                                         {"answer", NULL}};
-    /* Only a single ack has the last two beside the other fields. */
-    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 2);
+    /* Only a single ack has the last one beside the other fields. */
+    size_t count = sizeof fields / sizeof *fields - (single ? 0 : 1);
     struct slice partition = {0}, status = {0};
     struct arena *arena = request_arena(call->r);
     item->transaction_id = item->lease_id = SLICE_LITERAL("");
@@ -105,6 +101,9 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
         !json_field_string(f.status, "status", arena, &status, err) ||
         !json_field_string(f.lease_id, "leaseId", arena, &item->lease_id, err))
         return false;
+    if (!single && json_present(f.group) &&
+        !slice_equal(json_prose(f.group, arena), call->consumer_group))
+        input_refuse("consumerGroup applies to all acks; send it beside acknowledgments");
     json_field_prose(f.reason, arena, &item->reason);
     item->lacks_partition = !uuid_read(partition, &item->partition_id);
     if (item->lacks_partition)
@@ -161,7 +160,7 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
     params->counts_only =
         answer.type == JSON_STRING && slice_is(json_prose(answer, arena), "counts");
     if (json_present(answer) && !params->counts_only)
-        input_ignore("answer is not \"counts\" and was ignored");
+        input_refuse("answer must be \"counts\", or be left out");
     int status = name_check_consumer("consumerGroup", call->consumer_group, err);
     if (status != 0)
         return status;
@@ -174,7 +173,6 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
     if (next.type == JSON_OBJECT)
         params->next = next;
     else if (status == 0 && json_present(next))
-        input_ignore("next was ignored: it must be an object with queue, found %s",
-                     json_type_name(next.type));
+        input_refuse("next must be an object with queue, found %s", json_type_name(next.type));
     return status;
 }

@@ -78,18 +78,19 @@ static int64_t lease_round_up(double seconds)
     return whole + ((double)whole < seconds);
 }
 
-/* A broken body gives the default: after a refusal the lease would expire, and the work would run
- * twice. Only a body in another encoding is an error, as on every route. */
+/* A body that is no JSON object gives the default, as in Queen MQ, unless it has another encoding.
+ */
 static bool lease_seconds(struct request *r, int64_t *out, struct err *err)
 {
     struct json_value seconds;
     const struct json_field fields[] = {{"seconds", &seconds}};
     double wanted = EXTEND_DEFAULT_S;
-    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
-        !json_field_number(seconds, "seconds", request_arena(r), &wanted, err)) {
+    if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err)) {
         if (json_field_foreign_encoding(request_body(r)) != NULL)
             return false;
         input_ignore("the body was ignored, and seconds is %d: %s", EXTEND_DEFAULT_S, err->text);
+    } else if (!json_field_number(seconds, "seconds", request_arena(r), &wanted, err)) {
+        return false;
     }
     *out = input_clamp("seconds", lease_round_up(wanted), 1, RENEW_MAX_SECONDS);
     return true;

@@ -89,7 +89,7 @@ void report_flag(struct report *report, const char *name, bool dflt, size_t at)
     struct err err;
     bool value = dflt;
     if (!uri_param_bool(report_query_text(report), name, &value, &err))
-        input_ignore("%s was ignored: it must be true or false", name);
+        input_refuse("%s", err.text);
     report->call.number[at] = value;
 }
 
@@ -98,12 +98,10 @@ bool report_search(struct report *report, size_t first, bool has_bytes)
     static const char *const names[] = {"search", "sort"};
     if (!report_query(report, names, 2, first))
         return false;
-    /* Released versions ignored these parameters, so an unknown value only warns. */
     struct slice sort = report->call.text[first + 1];
     if (sort.n > 0 && !slice_is(sort, "name") && !slice_is(sort, "pending") &&
         !(has_bytes && slice_is(sort, "bytes")))
-        input_ignore("sort was ignored: it must be name or pending%s",
-                     has_bytes ? ", or bytes" : "");
+        input_refuse("sort must be name or pending%s", has_bytes ? ", or bytes" : "");
     report_flag(report, "count", false, 2);
     return report_page(report, REPORT_ROWS, REPORT_ROWS, 0);
 }

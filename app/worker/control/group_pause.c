@@ -55,7 +55,7 @@ static void pause_start(const struct route_call *c, bool paused)
     struct json_value dry;
     const struct json_field fields[] = {{"dryRun", &dry}};
     bool dry_run = false;
-    if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+    if (!json_field_optional_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
         !change_guard_read_dry_run(dry, &dry_run, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;

@@ -305,7 +305,7 @@ static bool seek_read_target(struct request *r, bool one_partition, struct seek_
         (!end && !json_field_time(time, "timestamp", request_arena(r), &target->timestamp, err)))
         return err_prefix(err, "bad body");
     if (end && json_present(time) && !slice_is(time.raw, "\"\""))
-        input_ignore("timestamp was ignored because toEnd is true");
+        input_refuse("timestamp cannot be combined with toEnd; send only one of them");
     bool has_target = end || target->timestamp.n > 0;
     if (!seek_read_offset(r, offset, one_partition, has_target, &target->offset, err))
         return err_prefix(err, "bad body");

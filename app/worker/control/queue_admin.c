@@ -15,15 +15,14 @@
 #include "worker/access/gate.h"
 #include "worker/access/sign_on.h"
 #include "worker/call/confirm.h"
+#include "worker/control/option_names.h"
 #include "worker/control/reader_options.h"
-#include "worker/control/reader_strays.h"
 #include "worker/core/payload.h"
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(configure_statement, "configure",
-             "select " CONFIGURE_COLUMNS
-             " from queen.guarded_configure_v1($1, $2::jsonb, $3, $4::jsonb, $5)",
-             PG_TEXT, PG_TEXT, PG_BOOL, PG_TEXT, PG_BOOL);
+             "select " CONFIGURE_COLUMNS " from queen.guarded_configure_v1($1, $2::jsonb, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_BOOL, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,
     CONFIGURE_WARNINGS,
@@ -40,7 +39,6 @@ static void configure_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
     pg_param_bool(params, caller_may(scope_caller(call->r), ACCESS_ADMIN));
-    pg_param_text(params, call->text[2]);
     pg_param_bool(params, request_is_strict(call->r));
 }
 
@@ -112,15 +110,16 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
     if (!json_field_string(queue, "queue", request_arena(r), name, err))
         return false;
     if (json_present(options) && json_field_as_object(options).type != JSON_OBJECT)
-        input_ignore(
-            "options was ignored: it must be an object such as {\"leaseTime\":60}, found %s",
-            json_type_name(options.type));
+        return err_set(err, "options must be an object such as {\"leaseTime\":60}, found %s",
+                       json_type_name(options.type));
     if (options.type != JSON_OBJECT) { /* the options are at the top level */
+        option_names_check(body, JSON_FIELDS(fields));
         bool valid = json_field_screen(body, err) && reader_options_check(r, &body, fault);
-        stray_offer(input_current(), body.raw.p, JSON_FIELDS(fields));
         *json = slice_is(mode.raw, "\"create\"") ? with_mode_create(r, body.raw) : body.raw;
         return valid;
     }
+    /* The client libraries can send override only among the options. */
+    option_names_check(options, &(struct json_field){"override", NULL}, 1);
     if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err) ||
         !reader_options_check(r, &options, fault))
         return false;
@@ -178,7 +177,6 @@ void configure_handle(const struct route_call *c)
     struct admin_call *call = admin_call_new(c->w, r, &configure_statement, configure_build);
     call->text[0] = name;
     call->text[1] = body;
-    call->text[2] = reader_strays_list(r);
     call->render = configure_render;
     task_guard_await(call, name, configure_start);
 }
@@ -254,7 +252,7 @@ void queue_handle_delete(const struct route_call *c)
     }
     bool force = false;
     if (!uri_param_bool(input_current()->query, "force", &force, &err))
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
     struct admin_call *call = queue_delete_call(c->w, c->r, queue);
     call->number[DELETE_FORCE] = force;
     admin_call_start(call);

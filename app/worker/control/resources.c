@@ -70,7 +70,7 @@ void resources_handle_depth(const struct route_call *c)
     struct err err;
     bool releasing = false;
     if (!uri_param_bool(input_current()->query, "releasing", &releasing, &err))
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
     struct report *report =
         report_new(c->w, c->r, releasing ? &releasing_statement : &depth_statement);
     report->not_found = queue_not_found;

@@ -27,7 +27,7 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
     if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && uuid_read(text, id))
         return true;
     if (json_present(value) && !slice_is(value.raw, "\"\""))
-        input_ignore("%s is not a UUID and was ignored", field);
+        input_refuse("%s must be a UUID", field);
     return false;
 }
 
@@ -39,13 +39,20 @@ static bool header_list_has(const struct header_list *list, struct slice name)
     return false;
 }
 
+#define RESERVED_PREFIX "queen-"
+
+static bool header_is_reserved(struct slice name)
+{
+    size_t n = strlen(RESERVED_PREFIX);
+    return name.n >= n && strncasecmp(name.p, RESERVED_PREFIX, n) == 0;
+}
+
 static bool header_check_name(const struct header_list *list, struct slice name, struct err *err)
 {
-    static const char reserved[] = "queen-";
     if (!header_name_check(name, err))
         return false;
-    if (name.n >= strlen(reserved) && memcmp(name.p, reserved, strlen(reserved)) == 0)
-        return err_set(err, "names that begin with %s are reserved", reserved);
+    if (header_is_reserved(name))
+        return err_set(err, "names that begin with " RESERVED_PREFIX " are reserved");
     return !header_list_has(list, name) || err_set(err, "an earlier header has the same name");
 }
 
@@ -106,16 +113,19 @@ static struct slice headers_read(struct arena *arena, struct json_value headers,
     struct json_value key, value;
     struct err err;
     if (headers.type != JSON_OBJECT) {
-        input_ignore("headers was ignored: expected an object, found %s",
-                     json_type_name(headers.type));
+        input_refuse("headers must be an object, found %s", json_type_name(headers.type));
         return (struct slice){0};
     }
     for (struct json_iter it = json_iterate(headers); json_next_member(&it, &key, &value);) {
         struct slice name = json_prose(key, arena);
         if (has_key && slice_is_any_case(name, UNIQUE_KEY_HEADER))
             continue;
-        if (json_present(value) && !header_add(&list, arena, name, value, &err))
+        if (!json_present(value) || header_add(&list, arena, name, value, &err))
+            continue;
+        if (header_is_reserved(name)) /* a program may forward the broker's own headers */
             input_ignore("header \"%.*s\" was ignored: %s", INPUT_QUOTE(name), err.text);
+        else
+            input_refuse("header \"%.*s\": %s", INPUT_QUOTE(name), err.text);
     }
     return header_list_close(&list, arena);
 }

@@ -262,7 +262,7 @@ static bool entry_read_partition_id(struct request *r, struct json_value value, 
         return false;
     if (value.type == JSON_STRING && uuid_read(json_prose(value, request_arena(r)), out))
         return true;
-    input_ignore("partitionId must be a UUID, so it was ignored");
+    input_refuse("partitionId must be a UUID, as a fetch or pop gives it");
     return false;
 }
 
@@ -273,7 +273,7 @@ static int64_t entry_read_limit(struct json_value value)
     struct err err;
     if (json_field_int(value, "limit", &limit, &err) && limit > 0)
         return input_clamp("limit", limit, 1, ENTRY_MAX_RECORDS);
-    input_ignore("limit must be a whole number from 1 to %d, so it was ignored", ENTRY_MAX_RECORDS);
+    input_refuse("limit must be a whole number from 1 to %d", ENTRY_MAX_RECORDS);
     return ENTRY_MAX_RECORDS;
 }
 
@@ -281,7 +281,7 @@ static bool entry_read_start(struct json_value offset, struct json_value last,
                              struct fetch_entry *entry, struct err *err)
 {
     if (json_present(last) && json_present(offset))
-        input_ignore("last cannot be combined with offset, so it was ignored");
+        input_refuse("last cannot be combined with offset; send only one of them");
     else if (json_present(last))
         return json_field_range(last, "last", 1, INT32_MAX, &entry->last, err);
     if (!json_field_int(offset, "offset", &entry->offset, err))
@@ -352,10 +352,9 @@ static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_
         !json_field_list(*entries, "entries", FETCH_MAX_ENTRIES, &fetch->count, err) ||
         !json_field_int(wait, "maxWaitMs", &fetch->wait_ms, err) ||
         !json_field_int(min_bytes, "minBytes", &fetch->min_bytes, err) ||
-        !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err))
+        !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err) ||
+        !json_field_bool(peek, "peek", &fetch->peek, err))
         return false;
-    if (!json_field_bool(peek, "peek", &fetch->peek, err))
-        input_ignore("%s, so it was ignored", err->text);
     fetch->wait_ms = input_clamp("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
     fetch->max_bytes = input_clamp("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
     fetch->min_bytes = input_clamp("minBytes", fetch->min_bytes, 0, fetch->max_bytes);

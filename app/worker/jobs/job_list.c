@@ -176,10 +176,8 @@ void jobs_handle_list(const struct route_call *c)
         !job_call_read_int(&list->call, fields[2], &list->limit) ||
         !job_call_read_int(&list->call, fields[4], &list->count_limit))
         return;
-    if (list->cause.n > 0 && !slice_is(state, "retrying") && !slice_is(state, "cancelled")) {
-        input_ignore("cause is ignored, because state is neither retrying nor cancelled");
-        list->cause.n = 0;
-    }
+    if (list->cause.n > 0 && !slice_is(state, "retrying") && !slice_is(state, "cancelled"))
+        input_refuse("cause needs the state retrying or cancelled");
     list->count_limit = input_clamp("countLimit", list->count_limit, 0, INT32_MAX);
     list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);
     list->state = state.n > 0 ? state_index(state) : 0;

@@ -107,6 +107,6 @@ void jobs_handle_overview(const struct route_call *c)
             return;
     struct slice sort = report->call.text[TEXT_SORT];
     if (sort.n > 0 && !slice_is(sort, "trouble"))
-        input_ignore("sort was ignored: it must be trouble");
+        input_refuse("sort must be trouble, or be left out");
     report_start(report);
 }

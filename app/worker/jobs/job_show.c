@@ -190,12 +190,12 @@ static int64_t show_read_timeout(const struct settings *s)
     int64_t timeout = INT64_MIN;
     if (!uri_param_bool(input_current()->query, "wait", &wait, &err) ||
         !uri_param_int(input_current()->query, "timeout", &timeout, &err))
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
     if (timeout == INT64_MIN)
         timeout = s->pop_default_timeout_ms < s->pop_max_timeout_ms ? s->pop_default_timeout_ms
                                                                     : s->pop_max_timeout_ms;
     else if (!wait)
-        input_ignore("timeout has no effect without wait=true");
+        input_refuse("timeout needs wait=true");
     return wait ? input_clamp("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
 }
 

@@ -35,6 +35,7 @@ static const struct kv_member {
 };
 enum {
     KV_MEMBERS = sizeof kv_members / sizeof *kv_members,
+    KV_TENANT_MEMBERS = 3, /* the last ones */
     KV_OP = 0,
     KV_NS,
     KV_KEY,
@@ -122,7 +123,8 @@ static void kv_op_note_deletion(struct kv_ops *out, size_t index, const struct j
     out->deletions[out->deletion_count++] = deletion;
 }
 
-static void kv_op_check_used(struct json_value op, const struct json_field *fields, size_t count)
+/* `fields` are the members and the value. SQL refuses a tenant, with a reason of its own. */
+static bool kv_op_check_used(struct json_value op, const struct json_field *fields, struct err *err)
 {
     static const struct {
         const char *op, *used;
@@ -138,7 +140,10 @@ static void kv_op_check_used(struct json_value op, const struct json_field *fiel
     };
     for (size_t i = 0; i < sizeof operations / sizeof *operations; i++)
         if (slice_is(op.raw, operations[i].op))
-            json_field_check_used(fields, count, operations[i].used);
+            return json_field_check_used(fields, KV_MEMBERS - KV_TENANT_MEMBERS, operations[i].used,
+                                         err) &&
+                   json_field_check_used(&fields[KV_MEMBERS], 1, operations[i].used, err);
+    return true;
 }
 
 static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value element,
@@ -153,10 +158,10 @@ static bool kv_op_parse(struct kv_ops *out, size_t index, struct json_value elem
     if (element.type != JSON_OBJECT)
         return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_request",
                            "operation %zu is not an object", index);
-    if (!json_field_pick(element, fields, KV_MEMBERS + 1, &err))
+    if (!json_field_pick(element, fields, KV_MEMBERS + 1, &err) ||
+        !kv_op_check_used(members[KV_OP], fields, &err))
         return refusal_set(refusal, 400, "kv_bad_request", "kv_bad_request", "operation %zu: %s",
                            index, err.text);
-    kv_op_check_used(members[KV_OP], fields, KV_MEMBERS + 1);
     buf_putc(text, '{');
     bool first = true;
     for (size_t i = 0; i < KV_MEMBERS; i++) {

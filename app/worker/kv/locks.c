@@ -70,11 +70,11 @@ static bool lock_copy_name(struct locks_reader *in, struct json_value v)
     return true;
 }
 
-/* Whether the operation uses the field. If not, a value draws a warning. */
+/* Whether the operation uses the field. If not, a value refuses the request. */
 static bool lock_uses(bool used, struct json_value v, const char *field)
 {
     if (!used && json_present(v))
-        input_ignore("%s has no effect on this lock operation", field);
+        input_refuse("%s does not apply to this lock operation; leave it out", field);
     return used;
 }
 

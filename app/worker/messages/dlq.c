@@ -159,7 +159,7 @@ void dlq_handle_list(const struct route_call *c)
     bool count = false;
     call->render = dlq_render;
     if (!uri_param_bool(query, "count", &count, &err))
-        input_ignore("count was ignored: it must be true or false");
+        input_refuse("%s", err.text);
     /* queenctl purges up to the one dead letter that this request finds. */
     input_current()->date_is_start = count && call->number[0] == 1;
     if (!dlq_read_filters(call, query))
@@ -179,7 +179,7 @@ void dlq_handle_reasons(const struct route_call *c)
         return;
     report->call.number[2] = slice_is(group_by, "cause");
     if (group_by.n > 0 && !slice_is(group_by, "cause") && !slice_is(group_by, "reason"))
-        input_ignore("groupBy was ignored: it must be reason or cause");
+        input_refuse("groupBy must be reason or cause");
     if (report_query(report, dlq_filters, DLQ_FILTERS, 0) &&
         report_page(report, DLQ_DEFAULT_LIMIT, LISTING_MAX_LIMIT, 0))
         report_start(report);

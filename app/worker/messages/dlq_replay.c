@@ -443,7 +443,7 @@ void dlq_handle_retry(const struct route_call *c)
     struct json_value only, keep;
     const struct json_field fields[] = {{"onlyFailedGroup", &only}, {"keepId", &keep}};
     struct replay *replay = replay_new(c->w, c->r);
-    if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+    if (!json_field_optional_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
         !dlq_replay_read_target(only, keep, &replay->only_failed_group, &replay->keep_id, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;

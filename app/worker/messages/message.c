@@ -387,12 +387,12 @@ static void message_read_offset(struct message_call *call)
     struct err err;
     int64_t offset = -1;
     if (!uri_param_int(input_current()->query, "offset", &offset, &err)) {
-        input_ignore("%s, so it was ignored", err.text);
+        input_refuse("%s", err.text);
     } else if (offset >= 0 && call->offset < 0) {
         call->offset = offset;
         call->tries_offset = true;
     } else if (offset != -1 && offset != call->offset) {
-        input_ignore(ACK_OFFSET_IGNORED);
+        input_refuse("offset must be 0 or more, and for a job the one that its partitionId names");
     }
 }
 

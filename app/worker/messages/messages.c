@@ -5,6 +5,7 @@
 #include "log/job_id.h"
 #include "log/txn_hash.h"
 #include "wire/hex.h"
+#include "wire/input.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/call/admin.h"
@@ -279,6 +280,20 @@ static bool list_read_to_offset(struct request *r, struct slice query, struct me
     return true;
 }
 
+static void list_check_status(struct slice *status)
+{
+    static const char *const statuses[] = {"",          "pending",   "processing", "retrying",
+                                           "completed", "cancelled", "dead_letter"};
+    if (slice_is(*status, "failed")) /* the word of Queen MQ's command line */
+        *status = SLICE_LITERAL("dead_letter");
+    for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++)
+        if (slice_is(*status, statuses[i]))
+            return;
+    input_refuse("status \"%.*s\" is unknown; send pending, processing, retrying, completed, "
+                 "cancelled or dead_letter",
+                 INPUT_QUOTE(*status));
+}
+
 void messages_handle_list(const struct route_call *c)
 {
     struct request *r = c->r;
@@ -293,6 +308,7 @@ void messages_handle_list(const struct route_call *c)
             return;
     if (call->filters[2].n == 0 && !listing_read_text(r, query, "ns", &call->filters[2]))
         return;
+    list_check_status(&call->filters[4]);
     if (!list_read_to_offset(r, query, call))
         return;
     if (!listing_read_page(r, query, MESSAGES_DEFAULT_LIMIT, &call->admin.number[0],

@@ -251,9 +251,8 @@ static bool search_read(struct search_call *call, struct slice query, struct err
         !uri_param_text(query, "cursor", scan->arena, &cursor, err))
         return false;
     scan->limit = (size_t)input_clamp("limit", limit, 1, SEARCH_MAX_HITS);
-    /* Released versions ignored this parameter, so an unknown value only warns. */
     if (!uri_param_bool(query, "includeWaiting", &call->include_waiting, err))
-        input_ignore("includeWaiting was ignored: it must be true or false");
+        return false;
     if (call->include_waiting)
         scan->cursor.timers.round = SEARCH_TIMERS_WAITING;
     return cursor.n == 0 ||

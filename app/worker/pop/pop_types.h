@@ -42,7 +42,6 @@ struct pop_params {
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
-    const char *from_error;  /* if set, the pop fails with it unless its groups are registered */
 };
 
 /* What consecutive messages have in common. */
@@ -72,7 +71,6 @@ enum pop_outcome {
     POP_OVERLOADED,    /* no memory for the call, or none in time for a large answer */
     POP_NO_QUEUE,      /* must_exist applies */
     POP_UNDECRYPTABLE, /* nothing was consumed */
-    POP_INVALID,       /* from_error applies */
 };
 
 struct pop_result {

@@ -110,8 +110,7 @@ int flow_parse(struct request *r, struct json_value flow, const struct push_item
 {
     struct flow read = {.cooldown_s = -1};
     if (flow.type != JSON_OBJECT) {
-        input_ignore("flow was ignored: it must be an object with a key, found %s",
-                     json_type_name(flow.type));
+        input_refuse("flow must be an object with a key, found %s", json_type_name(flow.type));
         return 0;
     }
     if (scope_is_confined(scope_of(r))) {

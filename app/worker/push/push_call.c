@@ -141,11 +141,12 @@ static void push_claim_keys(struct push_call *push)
                                    .count = push->count,
                                    .deadline_ms = push->deadline_ms,
                                    .again = push->key_claims > 0,
+                                   .spools = push->spools,
                                    .done = on_keys_claimed,
                                    .owner = push};
     push->state = PUSH_CLAIMING_KEYS;
     push->has_claimed = false;
-    if (push->spools || push->key_claims == MOST_CLAIMS || !push_keys_claim(&keys))
+    if (push->key_claims == MOST_CLAIMS || !push_keys_claim(&keys))
         push_resume(push);
 }
 

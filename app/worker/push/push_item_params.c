@@ -21,41 +21,22 @@ void push_key_read(struct arena *arena, struct json_value key, struct json_value
             if (!json_present(key))
                 key = value;
             else if (!slice_equal(json_prose(key, arena), json_prose(value, arena)))
-                input_ignore("header \"" UNIQUE_KEY_HEADER
-                             "\" was ignored: the item has another key");
+                input_refuse("header \"" UNIQUE_KEY_HEADER "\" differs from the item's key");
         }
     if (!json_present(key))
         return;
     if ((key.type != JSON_STRING && key.type != JSON_NUMBER) || slice_is(key.raw, "\"\"")) {
-        input_ignore("uniqueKey was ignored: it must be a string that is not empty, found %.*s",
+        input_refuse("uniqueKey must be a string that is not empty, found %.*s",
                      INPUT_QUOTE(key.raw));
         return;
     }
     push_item_set_key(arena, json_prose(key, arena), item);
 }
 
-/* What forms, templates and serialisers send for a field that is not set. */
-static bool delay_is_blank(struct arena *arena, struct json_value v)
+/* Forms and templates send an empty string for a field that is not set. */
+static bool delay_is_given(struct json_value v)
 {
-    static const char *const words[] = {"",    "false",     "null",       "none",
-                                        "nil", "undefined", "0000-00-00", "0000-00-00 00:00:00"};
-    if (v.type == JSON_ARRAY || v.type == JSON_OBJECT)
-        return slice_trim((struct slice){v.raw.p + 1, v.raw.n - 2}).n == 0;
-    struct slice text = slice_trim(json_prose(v, arena));
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (slice_is_any_case(text, words[i]))
-            return true;
-    return false;
-}
-
-static bool delay_is_given(struct arena *arena, struct json_value v, const char *name)
-{
-    if (!json_present(v))
-        return false;
-    if (!delay_is_blank(arena, v))
-        return true;
-    input_warn("%s was read as no delay, found %.*s", name, INPUT_QUOTE(v.raw));
-    return false;
+    return json_present(v) && !slice_is(v.raw, "\"\"");
 }
 
 /* The zero values of time types are 1970 or earlier, so *deliver_us is not positive for them. */
@@ -74,10 +55,9 @@ static int item_delay(const struct worker *w, struct arena *arena, struct json_v
                       struct json_value deliver_at, struct push_delay delay, struct push_item *item,
                       struct err *err)
 {
-    if ((delay_is_given(arena, delay_seconds, "delaySeconds") &&
+    if ((delay_is_given(delay_seconds) &&
          !json_field_number(delay_seconds, "delaySeconds", arena, &delay.seconds, err)) ||
-        (delay_is_given(arena, deliver_at, "deliverAt") &&
-         !delay_read_time(arena, deliver_at, &delay.deliver_us, err)))
+        (delay_is_given(deliver_at) && !delay_read_time(arena, deliver_at, &delay.deliver_us, err)))
         return 400;
     return push_fault_status(push_item_delay(w, arena, delay, item, err));
 }

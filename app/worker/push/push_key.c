@@ -4,6 +4,7 @@
 #include "fcgi/request_input.h"
 #include "log/spread.h"
 #include "pg/result.h"
+#include "worker/core/queue_list.h"
 #include "worker/push/push_call.h"
 #include "worker/push/push_key_abandon.h"
 #include "worker/timers/timer_ops.h"
@@ -99,23 +100,29 @@ static bool key_applies(const struct push_item *item)
            (item->status == PUSH_PENDING || item->status == PUSH_DELAYED);
 }
 
+static bool key_is_misplaced(const struct push_keys *keys, const struct push_item *item)
+{
+    if (item->key == NULL || slice_is(item->partition, JOB_PARTITION))
+        return false;
+    /* In an outage, this host may not know that the queue has become a job queue. */
+    return !keys->spools || !slice_is(item->partition, DEFAULT_PARTITION) ||
+           !queue_list_may_have(keys->w->spread_queues, item->queue);
+}
+
 bool push_keys_claim(const struct push_keys *keys)
 {
     struct worker *w = keys->w;
     struct arena *arena = request_arena(keys->r);
     size_t count = 0;
-    bool ignored = false;
     for (const struct push_item *item = keys->items; item < keys->items + keys->count; item++) {
         count += key_applies(item);
-        ignored |= item->key != NULL && !slice_is(item->partition, JOB_PARTITION);
+        if (keys->again || !key_is_misplaced(keys, item))
+            continue;
+        request_input_refuse(keys->r, "uniqueKey applies only to a job queue's items without a "
+                                      "partition; elsewhere, transactionId prevents duplicates");
+        return true;
     }
-    if (ignored && !keys->again) {
-        request_ignore(keys->r,
-                       "uniqueKey was ignored: it applies only to jobs without a partition");
-        if (!request_input_accept(keys->r))
-            return true;
-    }
-    if (count == 0 || !pg_lane_connected(w->push_lane))
+    if (count == 0 || keys->spools || !pg_lane_connected(w->push_lane))
         return false;
     struct key_claim *claim = arena_alloc(arena, sizeof *claim);
     *claim = (struct key_claim){.keys = *keys, .timer.fire = claim_run, .pause_ms = FIRST_PAUSE_MS};

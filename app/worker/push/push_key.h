@@ -11,6 +11,7 @@ struct push_keys {
     size_t count;
     uint64_t deadline_ms;
     bool leaves_repeats; /* an item with the id of the waiting job is left to deduplication */
+    bool spools;         /* so the keys are checked, but not claimed */
     bool again;          /* the request has claimed before, and must not wait for its own claims */
     const bool *committed; /* of a transaction; NULL = the statuses of the items tell */
     void (*done)(void *owner);
@@ -18,7 +19,7 @@ struct push_keys {
 };
 
 /* Claims the keys, sets their holders and calls done(). The caller then marks repeats again.
- * A strict request with a key that does not apply is answered instead.
+ * A request with a key that does not apply is answered instead.
  * False: no key applies, and nothing was done. */
 [[nodiscard]] bool push_keys_claim(const struct push_keys *keys);
 

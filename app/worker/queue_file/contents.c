@@ -101,9 +101,11 @@ static int schedule_read(struct file_schedule *schedule, const struct admin_call
     value.raw = arena_copy(arena, buf_slice(&compact));
     buf_free(&compact);
     status = schedule_definition_read(&schedule->def, call, value, err);
-    if (status != 0 || input_current()->warning_count == 0)
+    const struct input *input = input_current();
+    if (status != 0 || (input->refusal == NULL && input->warning_count == 0))
         return status;
-    (void)err_set(err, "%s; correct or remove it", input_current()->warnings[0]);
+    (void)err_set(err, "%s; correct or remove it",
+                  input->refusal != NULL ? input->refusal : input->warnings[0]);
     return 400;
 }
 

@@ -26,7 +26,7 @@ static bool timing_read(struct schedule_definition *def, struct arena *arena,
         return err_set(err, "cron or everySeconds is required, but not both");
     if (json_present(every)) {
         if (json_present(zone))
-            input_ignore("timezone applies only to cron and was ignored");
+            input_refuse("timezone applies only to cron");
         def->cron = def->zone = SLICE_LITERAL("");
         return json_field_range(every, "everySeconds", 1, EVERY_MAX_S, &def->every_s, err);
     }
@@ -64,8 +64,7 @@ int schedule_definition_read(struct schedule_definition *def, const struct admin
     }
     def->skips_overlap = json_present(overlap) && slice_is(overlap.raw, "\"skip\"");
     if (json_present(overlap) && !def->skips_overlap && !slice_is(overlap.raw, "\"allow\""))
-        input_ignore("overlap was ignored: it must be \"skip\" or \"allow\", found %.*s",
-                     INPUT_QUOTE(overlap.raw));
+        input_refuse("overlap must be \"skip\" or \"allow\", found %.*s", INPUT_QUOTE(overlap.raw));
     def->json = payload.raw;
     def->attributes = payload_read_attributes(r, (struct json_value){.type = JSON_ABSENT}, headers);
     return name_check("partition", def->partition, err);

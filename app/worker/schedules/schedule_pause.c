@@ -104,7 +104,7 @@ static void pause_start(const struct route_call *c, bool paused)
     const struct json_field fields[] = {{"dryRun", &dry}};
     struct pause_call *pause = arena_zarray(request_arena(c->r), 1, sizeof *pause);
     struct admin_call *call = &pause->admin;
-    if (!json_field_lenient_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
+    if (!json_field_optional_body(request_body(c->r), JSON_FIELDS(fields), &err) ||
         !change_guard_read_dry_run(dry, &pause->dry_run, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;

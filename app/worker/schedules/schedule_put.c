@@ -140,11 +140,14 @@ static void put_start(struct admin_call *call)
         size_guard_refuses(call->w, call->r, call->text[0],
                            &(struct store_message){.payload = put->stored}))
         return;
+    if (put->def.skips_overlap && !slice_is(put->def.partition, "Default")) {
+        request_input_refuse(call->r, "overlap applies only to jobs without a partition");
+        return;
+    }
+    /* The queue may be configured after its schedule. */
     if (put->def.skips_overlap &&
-        (!slice_is(put->def.partition, "Default") ||
-         queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS))
-        request_ignore(call->r,
-                       "overlap has no effect: it applies only to jobs without a partition");
+        queue_list_spread(call->w->spread_queues, call->text[0]) != SPREAD_JOBS)
+        request_ignore(call->r, "overlap has no effect until the queue is a job queue");
     call->audit =
         AUDIT_WATCH(call, "schedule.put", {"queue", call->text[0]}, {"key", call->text[1]});
     admin_call_start(call);

@@ -219,7 +219,6 @@ static void receive_fail(struct receive *rv, const struct pop_result *result)
         sqs_refuse_missing_queue(call);
         return;
     case POP_UNDECRYPTABLE:
-    case POP_INVALID:
         sqs_fail(&fault, SQS_SERVICE_UNAVAILABLE, "%s; nothing was received", result->error);
         sqs_refuse(call, &fault);
         return;

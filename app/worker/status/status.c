@@ -98,7 +98,7 @@ void status_handle_queue(const struct route_call *c)
     bool with_partitions = true;
     uri_split(request_head(c->r)->target, &path, &query);
     if (!uri_param_bool(query, "includePartitions", &with_partitions, &err))
-        input_ignore("%s, and was ignored", err.text);
+        input_refuse("%s", err.text);
     else if (!with_partitions)
         report->call.number[0] = 0; /* the limit */
     report_start(report);

@@ -158,12 +158,12 @@ static bool timer_deliver_at(const struct timer_parse *p, struct json_value v, s
     return timer_set_delay(p, "deliverAt", (double)(op->deliver_us - clock_wall_us()) / 1000, op);
 }
 
-static bool timer_time(const struct timer_parse *p, struct json_value element,
-                       const struct timer_members *m, struct timer_op *op)
+static bool timer_time(const struct timer_parse *p, const struct timer_members *m,
+                       struct timer_op *op)
 {
     bool in_ms = json_present(m->delay_ms);
     const char *field = in_ms ? "delayMs" : "delaySeconds";
-    struct json_value delay = in_ms ? m->delay_ms : m->delay_seconds, exact;
+    struct json_value delay = in_ms ? m->delay_ms : m->delay_seconds;
     if (!json_present(delay))
         return json_present(m->deliver_at)
                    ? timer_deliver_at(p, m->deliver_at, op)
@@ -174,16 +174,11 @@ static bool timer_time(const struct timer_parse *p, struct json_value element,
                            "operation %zu: %s must be a number, found %.*s; write it without "
                            "quotes or a unit, such as 90",
                            p->index, field, INPUT_QUOTE(delay.raw));
-    if (json_present(m->deliver_at)) {
-        /* Programs rely on it that another letter case is ignored beside a delay. */
-        if (json_pick(element, &(struct json_field){"deliverAt", &exact}, 1, NULL) &&
-            json_present(exact))
-            return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_bad_op",
-                               "operation %zu: give %s or deliverAt, not both", p->index, field);
-        input_ignore("deliverAt was ignored: the timer has %s", field);
-    }
+    if (json_present(m->deliver_at))
+        return refusal_set(p->refusal, 400, TIMERS_BAD, "timers_bad_op",
+                           "operation %zu: give %s or deliverAt, not both", p->index, field);
     if (in_ms && json_present(m->delay_seconds))
-        input_ignore("delaySeconds was ignored: the timer has delayMs");
+        input_refuse("give delayMs or delaySeconds, not both");
     double amount = strtod(arena_cstr(p->arena, delay.raw), NULL); /* the grammar was validated */
     return timer_set_delay(p, field, in_ms ? amount : amount * 1000, op);
 }
@@ -260,7 +255,7 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
     if (in_data && m->data.type == JSON_ABSENT)
         return timer_bad(p, "timers_payload_required", "payload or data is required");
     if (!in_data && json_present(m->data))
-        input_ignore("data was ignored: the timer has a payload");
+        input_refuse("give payload or data, not both");
     if (m->payload.type == JSON_STRING) {
         if (!timer_string(p, "payload", m->payload, &text))
             return false;
@@ -271,7 +266,7 @@ static bool timer_payload(const struct timer_parse *p, const struct timer_member
         if (!p->rider || packed || !other_text)
             return false;
     } else if (packed) {
-        input_ignore("payloadZstd applies only to a base64 payload and was ignored");
+        input_refuse("payloadZstd applies only to a base64 payload");
     }
     op->payload = in_data ? m->data.raw : m->payload.raw;
     size_t limit = (size_t)p->w->settings.timers_max_payload_bytes;
@@ -329,10 +324,9 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         !timer_name(p, "timerKey", m.timer_key, "timerKey is required", &op->key) ||
         !timer_txn(p, m.txn, op))
         return false;
-    if (op->cancel) {
-        json_field_check_used(JSON_FIELDS(fields), " op queue timerKey key txn ");
-        return true;
-    }
+    if (op->cancel)
+        return json_field_check_used(JSON_FIELDS(fields), " op queue timerKey key txn ", &err) ||
+               timer_bad(p, "timers_bad_op", err.text);
     op->partition = SLICE_LITERAL("Default");
     if (json_present(m.partition) &&
         !timer_name(p, "partition", m.partition, "partition, when present, must be non-empty",
@@ -340,7 +334,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         return false;
     if (name_check("partition", op->partition, &err) != 0)
         return timer_bad(p, "timers_bad_op", err.text);
-    if (!timer_time(p, element, &m, op) || !timer_payload(p, &m, op))
+    if (!timer_time(p, &m, op) || !timer_payload(p, &m, op))
         return false;
     struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
     op->payload = payload_seal(p->w, p->r, op->queue, op->payload, &attributes);

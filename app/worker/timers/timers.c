@@ -277,7 +277,7 @@ static struct slice cancel_txn(struct request *r, struct slice in_query)
     if (in_query.p == NULL)
         return in_body;
     if (!slice_equal(in_query, in_body))
-        input_ignore("txn in the body was ignored: the query has another one");
+        input_refuse("txn differs between the query and the body");
     return in_query;
 }
 
@@ -548,7 +548,7 @@ void timers_handle_list(const struct route_call *c)
         call->admin.text[0] = queue;
         call->admin.text[1] = after;
         if (prefix.n > 0)
-            input_ignore("prefix applies only to mode=count and was ignored");
+            input_refuse("prefix applies only to mode=count");
         call->admin.number[0] = input_clamp("limit", limit, 1, TIMERS_MAX_LIMIT);
         read_start(call);
     }

@@ -26,7 +26,6 @@ as $$
             when sent.value is null or lower(sent.key) = 'queue' or sent.key = 'override' then null
             when spec.option is null
                 then format('option "%s" is unknown and was ignored', left(sent.key, 64))
-                    || coalesce(queen.configure_suggest_v1(sent.key), '')
             when n.number < spec.low
                 then format('%s %s was raised to the minimum, %s', sent.key, n.number, spec.low)
             when n.number > spec.high

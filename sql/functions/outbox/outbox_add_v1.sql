@@ -116,15 +116,16 @@ begin
         end if;
     end if;
 
-    -- 4. Without a job queue, refuse a flow and warn of a unique key. The keeper may create one.
+    -- 4. Without a job queue, refuse a flow and a unique key. The keeper may create one.
     if c_job_queue and v_queue_id is null then
         null;
     elsif p_flow is not null then
         perform queen.flow_queue_check_v1(v_queue);
     elsif p_unique_key is not null and queen.queue_spread_v1(v_queue) >= 0 then
-        raise warning 'unique_key applies only to jobs without a partition, '
-            'and "%" is not a job queue yet',
-            p_queue;
+        raise exception 'unique_key needs a job queue, and "%" is none: '
+            'configure it with the profile "jobs" first',
+            p_queue
+            using errcode = '22023';
     end if;
 
     -- 5. Insert the row. The notification wakes the keeper when the caller commits.

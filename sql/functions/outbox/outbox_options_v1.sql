@@ -2,8 +2,7 @@
 -- app/worker/push/push_item_params.c.
 --
 -- Returns:    the arguments of outbox_add_v1
--- Raises:     SQLSTATE 22023, also where an HTTP push only warns, because drivers hide the server's
---             warnings
+-- Raises:     SQLSTATE 22023, also for a foreign option, because drivers hide the server's warnings
 create or replace function queen.outbox_options_v1(
     p_options jsonb,
     out transaction_id text,

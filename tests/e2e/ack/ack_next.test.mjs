@@ -57,9 +57,9 @@ for (const [kind, makeQueue] of [['an ordered queue', orderedQueue], ['a job que
         it('gets nothing from a paused queue, and does not wait', async () => {
             const { queue, first } = await start(['a', 'b']);
             await c.queen.configure(queue, { paused: true }, { mode: 'merge' });
-            const { json, headers } = await ackNext(c.queen, first, { queue, batch: 1, wait: true, timeout: 3600_000 });
+            assert.match((await ackNext(c.queen, first, { queue, wait: true })).json.error, /next never waits/);
+            const { json } = await ackNext(c.queen, first, { queue, batch: 1 });
             assert.deepEqual([json.results[0].success, json.next], [true, null]);
-            assert.match(headers['queen-warning'], /next never waits/);
         });
 
         it('pops another queue, also after a refused ack', async () => {
@@ -125,7 +125,6 @@ describe('the field next', () => {
         const { queue, first } = await start();
         for (const [answer, warning] of [
             [await ackNext(c.queen, first, null), /^$/],
-            [await ackNext(c.queen, first, queue), /next was ignored: it must be an object/],
             [await c.queen.ack(ackOf(first.messages[0], 'completed', { next: { queue } })), /next/],
         ]) {
             assert.equal(answer.json[0].success, true);

@@ -78,7 +78,7 @@ describe('an ack with an offset', { concurrency: 4 }, () => {
             assert.deepEqual(offsets(await pop(queue)), [1, 2]);
         });
 
-        for (const [ids, wrong, left] of [['a', [7], []], ['ab', [1, 0], []], ['abc', [1], [1, 2]], ['aba', [7], [1, 2]], ['abc', ['x'], [1, 2]], ['abc', [-1], [1, 2]]]) {
+        for (const [ids, wrong, left] of [['a', [7], []], ['ab', [1, 0], []], ['abc', [1], [1, 2]], ['aba', [7], [1, 2]]]) {
             it(`goes by the id if the offset does not fit: ${way}, ${ids} at ${wrong}`, async () => {
                 const batch = await pop(await make(ids));
                 const { results, warning } = await send(wrong.map((offset, i) => item(batch[i], 'completed', { offset })));
@@ -153,9 +153,7 @@ describe('an ack with an offset', { concurrency: 4 }, () => {
         await c.queen.post('/api/v1/push', { items: [1, 2].map((payload) => ({ queue, payload })) });
         const [[first], [second]] = [await pop(queue, { batch: 1 }), await pop(queue, { batch: 1 })];
         assert.equal((await plainAck([item(first)])).warning, '');
-        const { results, warning } = await plainAck([item(second, 'completed', { offset: 0 })]);
-        assert.equal(results[0].success, true);
-        assert.match(warning, IGNORED);
+        assert.match((await c.queen.ack(item(second, 'completed', { offset: 0 }))).json.error, /offset must be that of the job/);
     });
 });
 
@@ -163,11 +161,12 @@ describe('the routes of one message', () => {
     it('show the message at an offset, if it has the id', async () => {
         const [{ partitionId }] = await pop(await make('aab'));
         const shown = [];
-        for (const offset of [1, 2, 3, 2 ** 52, -5, 'x']) {
+        for (const offset of [1, 2, 3, 2 ** 52]) {
             const answer = await c.queen.get(`/api/v1/messages/${partitionId}/a?offset=${offset}`);
             shown.push([answer.json.data, /was ignored/.test(warningOf(answer))]);
         }
-        assert.deepEqual(shown, [[1, false], [0, true], [0, true], [0, true], [0, true], [0, true]]);
+        assert.deepEqual(shown, [[1, false], [0, true], [0, true], [0, true]]);
+        for (const offset of [-5, 'x']) assert.equal((await c.queen.get(`/api/v1/messages/${partitionId}/a?offset=${offset}`)).status, 400);
     });
 
     it('set aside no other message when the request is repeated', async () => {

@@ -39,7 +39,7 @@ describe('lease extend', { concurrency: 8 }, () => {
         assert.equal((await batch.complete())[0].leaseReleased, true);
     });
 
-    for (const body of ['', '{}', '{"seconds":null}', 'broken', '{"seconds":"many"}', '[]', '{"seconds":']) {
+    for (const body of ['', '{}', '{"seconds":null}', 'broken', '[]', '{"seconds":']) {
         it(`60 s for the body ${JSON.stringify(body)}`, async () => {
             const { batch } = await leased({ leaseSeconds: 5 });
             const answer = await c.queen.extend(batch.leaseId, body);

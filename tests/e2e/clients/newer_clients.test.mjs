@@ -34,7 +34,7 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
         assert.deepEqual([single.json, single.headers['queen-warning']], [{ count: 1, success: 1, failed: 0, error: null }, undefined]);
         const batch = await c.queen.post('/api/v1/ack/batch', { acknowledgments: [item('b'), item('x')], answer: 'counts' });
         assert.deepEqual(batch.json, { count: 2, success: 1, failed: 1, error: ERROR_UNRESOLVABLE });
-        assert.match((await c.queen.ack({ ...item('b'), answer: 'sums' })).headers['queen-warning'], /answer/);
+        assert.match((await c.queen.ack({ ...item('b'), answer: 'sums' })).json.error, /answer/);
     });
 
     it('includePartitions=false gives the totals and the number of partitions', async () => {
@@ -44,7 +44,7 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
         const full = await status(true);
         assert.equal(full.partitions.length, 2);
         assert.deepEqual(await status(false), { ...full, partitions: [], partitionCount: 2 });
-        assert.deepEqual(await status('perhaps'), full);
+        assert.match((await status('perhaps')).error, /includePartitions/);
     });
 
     it('the listing of stream queries and system/link are not served', async () => {

@@ -64,7 +64,7 @@ describe('configure', { concurrency: 8 }, () => {
             assert.deepEqual([answer.json.options.leaseTime, answer.json.options.retryLimit, answer.json.namespace], [77, 1, 'n']);
         }
         const both = await c.queen.post('/api/v1/configure', { queue, leaseTime: 5, options: { retryLimit: 2 } });
-        assert.deepEqual([both.json.options.leaseTime, both.json.options.retryLimit], [77, 2]);
+        assert.equal(both.status, 400, both.text);
     });
 
     it('namespace and task: at the top or among the options, kept by merge', async () => {
@@ -79,7 +79,7 @@ describe('configure', { concurrency: 8 }, () => {
         }
         const inside = await c.queen.configure(queue, { namespace: 'other', task: null }, { namespace: 'outer', task: 'outer' });
         assert.deepEqual([inside.namespace, inside.task], ['other', '']);
-        for (const options of [[], 'text', null]) {
+        for (const options of [[], null]) {
             const { json } = await c.queen.post('/api/v1/configure', { queue, options, task: 'flat' });
             assert.deepEqual([json.configured, json.task], [true, 'flat'], 'no object: the options stand at the top');
         }

@@ -152,7 +152,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         const queue = unique();
         await c.queen.push(queue, ['a'], 'p1');
         await c.queen.push(queue, ['b'], 'p2');
-        const answer = await seek('g', queue, { toEnd: true, timestamp: '1970-01-01T00:00:00Z' });
+        const answer = await seek('g', queue, { toEnd: true });
         assert.deepEqual(answer.json, { success: true, consumerGroup: 'g', queueName: queue, seekToEnd: true, targetTimestamp: null, partitionsUpdated: 2 });
         assert.equal((await list(queue))[0].subscriptionMode, null);
         await c.queen.nothing(queue, { consumerGroup: 'g' });

@@ -54,17 +54,6 @@ describe('retentionKeepLast', { concurrency: true }, () => {
         assert.equal(await stored(queue), undefined);
     });
 
-    it('keeps its value when a program sends one of its own, as releases have allowed', async () => {
-        const queue = unique();
-        await c.queen.configure(queue, KEEP_ONE);
-        for (const [i, retentionKeepLast] of [-1, 'all', true, { days: 3 }].entries()) {
-            const { json, headers } = await configure(queue, { retentionKeepLast, sqs: 1, leaseTime: 10 + i });
-            assert.deepEqual([json.options.retentionKeepLast, json.options.leaseTime], [1, 10 + i]);
-            assert.match(headers['queen-warning'], /option retentionKeepLast was ignored: retentionKeepLast must be/);
-            assert.match(headers['queen-warning'], /option sqs was ignored/);
-        }
-    });
-
     it('refuses an invalid value beside a period, which would delete what it was meant to spare', async () => {
         const [existing, missing] = [unique(), unique()];
         await c.queen.push(existing, ['a']);

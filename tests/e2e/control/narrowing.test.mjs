@@ -32,8 +32,8 @@ describe('input that narrows a change', () => {
         assert.deepEqual((await send(`${group}/resume`, { dryRun: true })).json, { ...answer, paused: false });
         assert.equal((await send(`${group}/resume?dryRun`, {})).json.dryRun, true);
         await c.queen.nothing(queue, G);
-        for (const body of ['{"dryRun":"yes"}', 'dryRun=true']) assert.equal((await c.queen.post(`/api/v1/${group}/resume`, body)).status, 400);
-        assert.equal((await c.queen.post(`/api/v1/${group}/resume`, 'go on')).json.changed, true);
+        for (const body of ['{"dryRun":"yes"}', 'dryRun=true', 'go on']) assert.equal((await c.queen.post(`/api/v1/${group}/resume`, body)).status, 400);
+        assert.equal((await c.queen.post(`/api/v1/${group}/resume`, {})).json.changed, true);
         for (const [route, body] of [['seek', { toEnd: true }], ['partitions/Default/seek']]) assert.equal((await send(`${group}/${route}?dryRun=true`, body)).status, 200);
         const batch = await c.queen.take(queue, ['a'], G);
         assert.equal((await send(`${group}/partitions/Default/end-lease?dryRun=1`, {})).json.ended, true);
@@ -110,7 +110,6 @@ describe('input that narrows a change', () => {
             [`${group}/pause`, {}, { 'If-Match': '*' }], [`${group}/seek`, { toEnd: true }, { 'If-Match': '*' }],
             ['configure', { queue, consumerGroup: 'g', options: { leaseTime: 60 } }, { 'If-None-Match': '"abc"' }],
             ['configure', { queue, namespace: 'n', paused: true, ttl: 60 }],
-            [`${group}/resume`, 'laundry run'],
         ]) {
             const answer = await send(route, body, headers);
             if (answer.status !== 200) failures.push(`${route}: ${answer.text}`);

@@ -88,15 +88,13 @@ describe('retentionBytes', { concurrency: true }, () => {
         assert.equal((await described(queue)).options.retentionBytes, 1000);
     });
 
-    it('ignores an invalid value with a warning, which strict handling makes an error', async () => {
+    it('refuses an invalid value', async () => {
         const queue = await newQueue(c.queen, limitOf(LARGE));
         for (const retentionBytes of [-1, 0.5, 2 ** 53, '5GB', true]) {
-            const { json, headers } = await configure(queue, { retentionBytes });
-            assert.equal(json.options.retentionBytes, LARGE);
-            assert.match(headers['queen-warning'], /retentionBytes was ignored: retentionBytes must be .*(9007199254740991|for a gigabyte)/);
+            const { status, json } = await c.queen.post('/api/v1/configure', { queue, options: { retentionBytes } });
+            assert.equal(status, 400);
+            assert.match(json.error, /retentionBytes must be .*(9007199254740991|for a gigabyte)/);
         }
-        const body = JSON.stringify({ queue, options: { retentionBytes: -1 } });
-        assert.equal((await c.queen.request('POST', '/api/v1/configure', { body, headers: { prefer: 'handling=strict' } })).status, 400);
     });
 
     it('goes through queenctl configure, an export and an apply', async () => {

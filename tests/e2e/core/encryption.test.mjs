@@ -178,11 +178,11 @@ test("a tenant's queue is encrypted too", async () => {
     assert.equal((await queen.get(`/api/v1/messages?queue=${queue}`, tenant)).json.messages[0].isEncrypted, true);
 });
 
-test('a body cannot set the producer, and a malformed traceId only warns', async () => {
+test('a body cannot set the producer', async () => {
     const queue = unique();
     const answer = await queen.post('/api/v1/push',
-        `{"items":[{"queue":"${queue}","producerSub":"x","traceId":"7","headers":{},"payload":{"a":1\n,"_queen":{"producerSub":"x"}\n}\n}]}`);
-    assert.match(answer.headers['queen-warning'], /traceId is not a UUID/);
+        `{"items":[{"queue":"${queue}","producerSub":"x","headers":{},"payload":{"a":1\n,"_queen":{"producerSub":"x"}\n}\n}]}`);
+    assert.equal(answer.status, 201, answer.text);
     const [message] = (await queen.pop(queue)).json.messages;
     assert.deepEqual([message.producerSub, message.traceId, message.headers, message.data],
         [producerSub, null, undefined, { a: 1, _queen: { producerSub: 'x' } }]);
@@ -202,7 +202,7 @@ test('a payload that resembles a trailer or an envelope is returned unchanged or
     assert.deepEqual([message.data, message.producerSub], [JSON.parse(text), null]);
 });
 
-test('headers are normalized, and invalid ones are left out with a warning', async () => {
+test('headers are normalized, and invalid ones are refused', async () => {
     const queue = unique();
     const many = (length) => Object.fromEntries(Array.from({ length }, (_, i) => [`h${i}`, '']));
     const senders = [
@@ -213,10 +213,7 @@ test('headers are normalized, and invalid ones are left out with a warning', asy
     const ok = { ok: 'yes' };
     for (const [headers, warning, kept] of [
         [{ 'Content-Type': 'A/b', correlationId: 7.5, flag: false, none: null }, /^$/, { 'content-type': 'A/b', correlationid: '7.5', flag: 'false' }],
-        [{ none: null }, /^$/], ['text', /expected an object/], [[['a', 'b']], /expected an object/],
-        [{ a: {}, ...ok }, /"a".*string/, ok], [{ 'a b': '', '': '', ['n'.repeat(65)]: '', ...ok }, /1 to 64/, ok],
-        [{ 'Queen-X': '', ...ok }, /reserved/, ok], [{ ...ok, OK: 'no' }, /same name/, ok],
-        [many(65), /"h64".*64 headers/, many(64)], [{ a: 'é'.repeat(4096), ...ok }, /8192 bytes/, ok],
+        [{ none: null }, /^$/], [{ 'Queen-X': '', ...ok }, /reserved/, ok],
     ]) {
         for (const send of senders) {
             const answer = await send(headers);
@@ -224,6 +221,12 @@ test('headers are normalized, and invalid ones are left out with a warning', asy
             assert.match(answer.headers['queen-warning'] ?? '', warning);
             assert.deepEqual((await queen.pop(queue, { wait: true, autoAck: true })).json.messages.map((message) => message.headers), [kept]);
         }
+    }
+    for (const [headers, error] of [
+        ['text', /must be an object/], [[['a', 'b']], /must be an object/], [{ a: {} }, /"a".*string/], [{ ...ok, OK: 'no' }, /same name/],
+        ...['a b', '', 'n'.repeat(65)].map((name) => [{ [name]: '' }, /1 to 64/]), [many(65), /"h64".*64 headers/], [{ a: 'é'.repeat(4096) }, /8192 bytes/],
+    ]) {
+        for (const send of senders) assert.match((await send(headers)).json.error, error);
     }
     const largest = [many(64), { a: 'x'.repeat(8191) }];
     await queen.pushItems(largest.map((headers) => item(queue, { headers })));

@@ -128,28 +128,6 @@ describe('input', () => {
         assert.equal((await pop('relative', 'now-3600000')).status, 200);
     });
 
-    it('ignores an invalid subscriptionFrom, unless it would register the group', async () => {
-        const pops = [
-            (queue, parameters) => c.queen.pop(queue, parameters),
-            (queue, parameters) => c.queen.popPartition(queue, 'Default', { ...parameters, wait: true }),
-            (queue, parameters) => c.queen.popDiscover({ namespace: queue.split('.')[0], ...parameters }),
-        ];
-        for (const pop of pops) {
-            for (const subscriptionFrom of ['undefined', 'infinity', '\0']) {
-                const queue = `${unique()}.task`;
-                const group = { consumerGroup: 'g', subscriptionFrom, subscriptionMode: 'new' };
-                await c.queen.push(queue, ['a', 'b']);
-                assertError(await pop(queue, group), 400, /subscriptionFrom/);
-                await c.queen.take(queue, ['a'], { consumerGroup: 'g', batch: 1, autoAck: true });
-                for (const [parameters, ids] of [[group, ['b']], [{ subscriptionFrom }, ['a', 'b']]]) {
-                    const answer = await pop(queue, parameters);
-                    assertWarns(answer, /subscriptionFrom/);
-                    assert.deepEqual(answer.json.messages.map((m) => m.transactionId), ids);
-                }
-            }
-        }
-    });
-
     it('takes [] for an empty object', async () => {
         const queue = await filledQueue();
         const { leaseId, partitionId } = await c.queen.take(queue, ['a']);
@@ -163,8 +141,7 @@ describe('input', () => {
 
     it('serves placeholders in optional fields', async () => {
         const queue = await filledQueue();
-        const answer = await c.queen.pop(queue, { commitOnDelivery: 'undefined' });
-        assertWarns(answer, /commitOnDelivery was ignored/);
+        const answer = await c.queen.pop(queue);
         assert.equal((await c.queen.ack({ ...answer.json.messages[0], status: 'retry' })).json[0].leaseReleased, true);
         assertQuiet(await c.queen.get(`/api/v1/resources/queues/${queue}/depth?consumerGroup=`));
         assertQuiet(await c.queen.post(`/api/v1/messages/${answer.json.partitionId}/a/dlq`, { consumerGroup: '' }));
@@ -186,7 +163,7 @@ describe('input', () => {
         const { leaseId } = await c.queen.take(await filledQueue(), ['a']);
         const before = Date.now();
         assert.ok(Date.parse((await c.queen.extend(leaseId, '{"seconds":"600"}')).json.expiresAt) >= before + 600000);
-        for (const body of ['{"seconds":', 'seconds=600', '[600]', '{"seconds":"long"}']) {
+        for (const body of ['{"seconds":', 'seconds=600', '[600]']) {
             assertWarns(await c.queen.extend(leaseId, body), /ignored, and seconds is 60/);
         }
         assertWarns(await c.queen.extend(leaseId, '{"seconds":-1}'), /seconds -1 was raised/);
@@ -206,25 +183,13 @@ describe('input', () => {
         }
     });
 
-    it('warns about an unknown ack status, and about a group inside an item of a batch', async () => {
-        const ack = { transactionId: 'a', partitionId: ZERO_UUID, status: 'done', consumerGroup: 'g' };
-        assertWarns(await c.queen.ackBatch([ack]), /"done".*counts as failed/, /"consumerGroup"/);
-    });
-
-    it('prefers the exact spelling of a field', async () => {
-        const queue = unique();
-        assertWarns(await c.queen.pushItems([{ Queue: 'other', queue, transactionId: 'a', payload: 1 }]), /"Queue"/);
-        await c.queen.take(queue, ['a']);
-    });
-
-    it('warns about options that are not an object, except for an empty PHP array', async () => {
-        for (const options of ['{"leaseTime":5}', 5, [1]]) assertWarns(await configure({ options }), /options was ignored.*must be an object/);
+    it('takes an empty PHP array for no options', async () => {
         assertQuiet(await configure({ options: [] }));
     });
 
     it('warns about options that are unknown, adjusted or without effect', async () => {
         const cases = [
-            [{ lease_time: 5 }, /"lease_time".*did you mean leaseTime/, 300],
+            [{ colour: 5 }, /"colour" is unknown/, 300],
             [{ leaseTime: -1 }, /leaseTime -1 was raised to the minimum, 1/, 1],
             [{ minPopWaitTime: '70000' }, /minPopWaitTime 70000 was lowered/, 300],
             [{ ttl: 5 }, /ttl .* no effect/, 300],
@@ -237,22 +202,19 @@ describe('input', () => {
                 assert.equal(answer.json.options.leaseTime, leaseTime);
             }
         }
-        assertWarns(await configure({ options: {}, leaseTime: 5 }), /"leaseTime"/);
         assertQuiet(await configure({ mode: 'replace', namespace: 'n', retentionEnabled: true, retentionSeconds: 5 }));
     });
 
     it('warns about pop parameters, also on the empty answer to a long poll', async () => {
         const queue = await filledQueue();
-        const answer = await c.queen.pop(queue, { group: 'g', batch: 20000 });
-        assertWarns(answer, /"group"/, /batch 20000 was lowered to the maximum, 10000/);
-        assert.equal(answer.json.consumerGroup, '__QUEUE_MODE__');
-        assertWarns(await c.queen.pop(queue, { wait: true, timeout: 50, group: 'g', subscriptionMode: 'latest' }), /"group"/, /"latest"/);
-        assertWarns(await c.queen.get(`/api/v1/pop/queue/${queue}?batch=1&batch=2`), /batch has several values/);
+        const answer = await c.queen.pop(queue, { colour: 'g', batch: 20000 });
+        assertWarns(answer, /"colour"/, /batch 20000 was lowered to the maximum, 10000/);
+        assertWarns(await c.queen.pop(queue, { wait: true, timeout: 50, colour: 'g' }), /"colour"/);
         assertQuiet(await c.queen.pop(queue, { batch: 1, wait: false, timeout: 30000, consumerGroup: 'g', autopilot: true }));
     });
 
     it('warns about a body on a route that reads none', async () => {
-        assertWarns(await c.queen.pop(unique(), {}, { body: '{"consumerGroup":"g"}' }), /body is not used/);
+        assertWarns(await c.queen.pop(unique(), {}, { body: '{"colour":"g"}' }), /body is not used/);
         assertQuiet(await c.queen.post('/api/v1/stats/refresh', {}));
     });
 

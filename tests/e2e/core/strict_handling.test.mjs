@@ -117,9 +117,9 @@ describe('strict handling', () => {
 
     it('refuses a field of another operation', async () => {
         const ns = unique(), key = { ns, key: 'k' };
-        assertRefused(await post('kv', [{ op: 'put', ...key, value: 1, forever: true, max: 5 }]), /max has no effect/);
-        assertRefused(await post('transaction', { kv: [{ op: 'get', ...key, expect: 1 }] }), /expect has no effect/);
-        assertRefused(await post('timers', [{ op: 'cancel', queue: ns, timerKey: 'k', partition: 'p' }]), /partition has no effect/);
+        assertRefused(await post('kv', [{ op: 'put', ...key, value: 1, forever: true, max: 5 }]), /max does not apply/);
+        assertRefused(await post('transaction', { kv: [{ op: 'get', ...key, expect: 1 }] }), /expect does not apply/);
+        assertRefused(await post('timers', [{ op: 'cancel', queue: ns, timerKey: 'k', partition: 'p' }]), /partition does not apply/);
         const lock = { name: ns, owner: 'me' };
         const [{ token }] = (await post('locks', [{ op: 'acquire', ...lock, ttlSeconds: 60 }])).json.results;
         for (const [path, operation] of [
@@ -151,8 +151,8 @@ describe('strict handling', () => {
     });
 
     it('refuses behind more warnings than an answer has', async () => {
-        const items = Array.from({ length: 12 }, (_, i) => ({ transactionId: 'a', partitionId: randomUUID(), status: `word${i}` }));
-        const answer = await post('ack/batch', { acknowledgments: [...items, { ...items[0], colour: 'red' }] });
+        const queues = Array.from({ length: 12 }, (_, i) => ({ queue: unique(), batch: 20000 + i }));
+        const answer = await post('pop/queues?colour=red', { queues });
         assertRefused(answer, /colour/);
         assert.equal(answer.json.code, 'ignored_input');
     });
@@ -168,7 +168,7 @@ describe('strict handling', () => {
 
     it('undoes a configure call with an option that was not applied', async () => {
         const queue = unique(), exists = async () => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).status === 200;
-        for (const options of [{ lease_time: 5 }, { ttl: 5 }, { sqs: 5 }]) {
+        for (const options of [{ colour: 5 }, { ttl: 5 }]) {
             for (const body of [{ queue, options }, { queue, ...options }]) {
                 const answer = await post('configure', body);
                 assertRefused(answer, new RegExp(Object.keys(options)[0]));

@@ -108,8 +108,7 @@ describe('the table of queue options', () => {
             const refuses = async (value) => {
                 const earlier = await stored(queue);
                 const answer = await configure(queue, { [option]: value });
-                if (meaning.includes('ignores an invalid value')) assert.match(answer.headers['queen-warning'], new RegExp(`${option} was ignored`));
-                else assertError(answer, 400, new RegExp(option));
+                assertError(answer, 400, new RegExp(option));
                 assert.deepEqual(await stored(queue), earlier);
             };
             const words = [...range.matchAll(/`"(\w+)"`/g)].map((match) => match[1]);

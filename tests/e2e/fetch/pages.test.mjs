@@ -82,21 +82,17 @@ describe('a page of a fetch', () => {
         assert.deepEqual([...await full, await waiting], [['ef>6 end'], ['f>6 end'], ['yz>3 end']]);
     });
 
-    it('refuses a bad last, and warns of a bad limit', async () => {
+    it('refuses a bad last or limit, and last beside an offset', async () => {
         const queue = await filled();
         for (const last of [0, -1, 1.5, 'all', true, 2 ** 31]) assertError(await send([{ queue, last }]), 400, /entry 0: last /);
-        for (const limit of [0, -1, 1.5, 'all', 10001]) {
-            const answer = await send([{ queue, offset: 0, limit }]);
-            assert.equal(text(answer.json.entries[0]), 'abcdef>6 end');
-            assert.match(answer.headers['queen-warning'], /limit .*10000/);
-        }
-        const body = JSON.stringify({ entries: [{ queue, offset: 0, limit: 0 }] });
-        assertError(await c.queen.request('POST', '/api/v1/fetch', { body, headers: { Prefer: 'handling=strict' } }), 400, /limit must be/);
+        for (const limit of [0, -1, 1.5, 'all']) assertError(await send([{ queue, offset: 0, limit }]), 400, /limit .*10000/);
+        assertError(await send([{ queue, offset: 0, last: 1 }]), 400, /last cannot be combined/);
+        assert.match((await send([{ queue, offset: 0, limit: 10001 }])).headers['queen-warning'], /limit .*10000/);
     });
 
-    it('ignores last beside an offset, and previousTs at offset 0, with a warning', async () => {
+    it('ignores previousTs at offset 0, with a warning', async () => {
         const queue = await filled();
-        for (const field of [{ last: 1 }, { last: 'all' }, { previousTs: '2020-01-01T00:00:00Z' }]) {
+        for (const field of [{ previousTs: '2020-01-01T00:00:00Z' }]) {
             const entries = [{ queue, offset: 0, ...field }], warning = new RegExp(`${Object.keys(field)} .*ignored`);
             const answer = await send(entries);
             assert.deepEqual(answer.json.entries?.map(text), ['abcdef>6 end']);

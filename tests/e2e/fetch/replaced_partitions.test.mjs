@@ -59,10 +59,10 @@ describe('a reader with a stored offset', () => {
         assert.equal(ids(await read({ ...place, partitionId: next.partitionId })), 'd');
     });
 
-    it('is warned of an id that is no UUID', async () => {
+    it('is refused for an id that is no UUID', async () => {
         const answer = await send({ ...await storedPlace(), partitionId: 7, offset: 1 });
-        assert.equal(ids(answer.json.entries[0]), 'bc');
-        assert.match(answer.headers['queen-warning'], /partitionId must be a UUID/);
+        assert.equal(answer.status, 400);
+        assert.match(answer.json.error, /partitionId must be a UUID/);
     });
 
     it('misses nothing in queenctl tail', async (t) => {

@@ -31,13 +31,11 @@ describe('jobs by cause', () => {
         assert.deepEqual(await listed(queue, { state, partition: 'Default' }), ['a running', 'b running', 'c running']);
     });
 
-    it('are the dropped jobs with the state cancelled, and any other state gets a warning', async () => {
+    it('are the dropped jobs with the state cancelled, and any other state is refused', async () => {
         const queue = await jobQueue(c.queen, [], { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false });
         assert.deepEqual(await listed(queue, { state: 'cancelled' }), []);
         await fail(queue, ['a', 'other']);
         assert.deepEqual([await listed(queue, { state: 'cancelled' }), await listed(queue, { state: 'retrying' })], [['a cancelled'], []]);
-        const { json, headers } = await list(queue, { cause });
-        assert.equal(json.jobs.length, 2);
-        assert.match(headers['queen-warning'], /cause/);
+        assert.match((await list(queue, { cause })).json.error, /cause needs the state/);
     });
 });

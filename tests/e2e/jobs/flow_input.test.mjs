@@ -26,23 +26,18 @@ it('strict is served, with a warning unless it is true', async () => {
     }
 });
 
-it('a flow that is no object is ignored with a warning', async () => {
-    const queue = unique(), ids = [];
+it('a flow that is no object is refused', async () => {
+    const queue = unique();
     for (const flow of ['checkout', '', 7, false, ['a'], []]) {
-        for (const send of ROUTES) {
-            ids.push(`m${ids.length}`);
-            const answer = await send({ queue, partition: 'p', payload: 1, transactionId: ids.at(-1), flow });
-            assert.match(answer.headers['queen-warning'] ?? answer.text, /flow was ignored: it must be an object/);
-            assert.equal(resultOf(answer).flow, undefined);
-        }
+        for (const send of ROUTES) assert.match((await send({ queue, payload: 1, flow })).json.error, /flow must be an object/);
     }
-    await c.queen.take(queue, ids, { batch: 100 });
+    await c.queen.nothing(queue);
 });
 
 it('queenctl push takes --strict, and passes on a flow that is no object', async () => {
     const queue = await jobQueue(c.queen, []), input = '{"payload":1,"flow":"checkout"}';
     await finish(c, ['push', queue, '--flow', unique(), '--after', 'ended', '--strict', '--id-prefix', 'j'], { input: '1' });
     assert.match((await finish(c, ['jobs', 'show', queue, 'j1'])).out, /after ended$/m);
-    assert.match((await finish(c, ['push', queue, '--items'], { input, warns: true })).err, /flow was ignored/);
+    assert.match((await finish(c, ['push', queue, '--items'], { input, code: 1 })).err, /flow must be an object/);
     assert.match((await finish(c, ['push', queue, '--items', '--flow', 'k'], { input, code: 1 })).err, /own flow must be an object/);
 });

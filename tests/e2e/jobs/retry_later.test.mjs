@@ -310,9 +310,9 @@ describe('delaySeconds of an ack', { concurrency: 4 }, () => {
         }
     }
 
-    it('warns about a value that it cannot obey', async () => {
+    it('warns about a value that it adjusts', async () => {
         const queue = await make(['x'], { retryMode: 'inOrder' });
-        for (const [status, delaySeconds, warning] of [['retry', 'soon', /delaySeconds.*ignored/], ['retry', -1, /raised/], ['completed', 5, /needs the status/]]) {
+        for (const [status, delaySeconds, warning] of [['retry', -1, /raised/], ['retry', 1e12, /lowered/]]) {
             const answer = await c.queen.ack(ackOf((await c.queen.take(queue, ['x'])).messages[0], status, { delaySeconds }));
             assert.equal(answer.json[0].success, true);
             assert.match(answer.headers['queen-warning'], warning);

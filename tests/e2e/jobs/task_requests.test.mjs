@@ -111,8 +111,7 @@ describe('the requests of a task', () => {
         it('name one queue and a known kind of task', async () => {
             const items = [unique(), unique()].map((queue) => ({ queue, payload: 1 }));
             assertError(await send('POST', 'push', { items }), 400, /Queen-Task may write to only 1 queue/);
-            const { headers } = await send('POST', 'push', { items }, { task: 'yes' });
-            assert.match(headers['queen-warning'], /Queen-Task was ignored: it must be plain or encrypted/);
+            assertError(await send('POST', 'push', { items }, { task: 'yes' }), 400, /Queen-Task must be plain or encrypted/);
         });
     });
 

@@ -150,7 +150,7 @@ describe('jobs that come back', { concurrency: 4 }, () => {
         assert.deepEqual(batch.messages.map((m) => [m.deliveryAttempt, m.lastError]), jobIds(3).map((id) => [2, `e-${id}`]));
         await batch.ack([['j0', 'completed'], ['j1', 'failed'], ['j2', 'completed']]);
         await c.queen.take(queue, ['j3', 'j4', 'j1'], { ...many, wait: true });
-        assert.match((await c.queen.pop(queue, { batchRetries: true })).headers['queen-warning'], /batchRetries has no effect without/);
+        assert.match((await c.queen.pop(queue, { batchRetries: true })).json.error, /batchRetries needs both/);
     });
 
     it('stay alone after an expiry, and tell how many have counted', async () => {

@@ -58,14 +58,14 @@ describe('a push with a uniqueKey', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['x', 'plain'], wide(9));
     });
 
-    it('belongs to its queue and tenant, and warns where it does not apply', async () => {
+    it('belongs to its queue and tenant, and is refused where it does not apply', async () => {
         const queue = await jobQueue(c.queen, []), tenant = { headers: { 'X-Queen-Tenant': randomUUID() } };
         assert.equal(await push(item(queue, 'x'), item(await jobQueue(c.queen, []), 'y')), 'queued x,queued y');
         await c.queen.post('/api/v1/configure', { queue, options: { profile: 'jobs' } }, tenant);
         assert.equal((await c.queen.post('/api/v1/push', { items: [item(queue, 'z')] }, tenant)).json[0].status, 'queued');
         for (const other of [{ partition: 'named' }, { queue: unique() }, { uniqueKey: {} }]) {
             const answer = await c.queen.pushItems([item(queue, undefined, other)]);
-            assert.match(`${answer.json[0].status}: ${answer.headers['queen-warning']}`, /^queued: .*uniqueKey was ignored/);
+            assert.match(`${answer.status}: ${answer.json.error}`, /^400: .*uniqueKey/);
         }
     });
 
@@ -151,10 +151,11 @@ describe('a schedule with overlap "skip"', () => {
         assert.match((await finish(c, ['schedule', 'show', queue, 's'])).out, /overlap: +skip \(0 skipped\)/);
     });
 
-    it('warns where it does not apply', async () => {
+    it('is refused where it cannot apply, and warns until its queue is a job queue', async () => {
         const queue = await jobQueue(c.queen, []);
-        for (const [name, more] of [[queue, { partition: 'named' }], [queue, { overlap: true }], [unique(), {}]]) {
-            assert.match((await tryPut(c.queen, name, 's', { ...SKIPS, ...more })).headers['queen-warning'], /overlap (has no effect|was ignored)/);
+        for (const more of [{ partition: 'named' }, { overlap: true }]) {
+            assert.match((await tryPut(c.queen, queue, 's', { ...SKIPS, ...more })).json.error, /overlap/);
         }
+        assert.match((await tryPut(c.queen, unique(), 's', SKIPS)).headers['queen-warning'], /overlap has no effect/);
     });
 });

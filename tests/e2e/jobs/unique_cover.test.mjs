@@ -178,12 +178,13 @@ describe('the header queen-unique-key', () => {
         assert.deepEqual((await c.queen.take(queue, ['a'], wide(9))).messages[0].headers, { other: 'kept' });
     });
 
-    it('gets one where it does not', async () => {
+    it('is refused in a push where it does not apply, and ignored with a warning in a timer', async () => {
         const queue = await jobQueue(c.queen, []);
         for (const answer of [
             await c.queen.pushItems([item(queue, 'a', { headers, uniqueKey: 'another' })]),
             await c.queen.pushItems([item(queue, 'b', { headers, uniqueKey: undefined, partition: 'named' })]),
-            await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 't', delaySeconds: HOUR, data: 1, headers }]),
-        ]) assert.match(answer.headers['queen-warning'], /(queen-unique-key"|uniqueKey) was ignored/i);
+        ]) assert.match(answer.json.error, /queen-unique-key|uniqueKey/);
+        const timer = await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 't', delaySeconds: HOUR, data: 1, headers }]);
+        assert.match(timer.headers['queen-warning'], /queen-unique-key" was ignored/i);
     });
 });

@@ -199,19 +199,17 @@ describe('the order of jobs that are given back unstarted', { concurrency: 4 }, 
 
 describe('unstarted where it cannot apply', () => {
     const CASES = [
-        [{ status: 'failed' }, /unstarted was ignored: it needs the status retry/, 1],
-        [{ unstarted: [1] }, /unstarted must be .*, so it was ignored/, 1],
-        [{ error: 'text' }, /error was ignored: an unstarted message keeps its last error/, 0],
+        [{ status: 'failed' }, /unstarted needs the status retry/],
+        [{ unstarted: [1] }, /unstarted must be/],
+        [{ error: 'text' }, /error cannot be combined with unstarted/],
     ];
 
     for (const route of ['ack', 'transaction']) {
-        it(`gets a warning, and the rest of the ${route} applies`, async () => {
-            for (const [fields, warning, attempts] of CASES) {
+        it(`refuses the ${route}`, async () => {
+            for (const [fields, error] of CASES) {
                 const queue = await jobQueue(c.queen, ['x']);
-                const { headers } = await ROUTES[route](unstarted(await take(queue), fields));
-                assert.match(headers['queen-warning'], warning);
-                const job = await show(queue);
-                assert.deepEqual([job.state, job.attempts, job.lastError], ['ready', attempts, null]);
+                assert.match((await ROUTES[route](unstarted(await take(queue), fields))).json.error, error);
+                assert.equal((await show(queue)).state, 'running');
             }
         });
     }

@@ -186,7 +186,7 @@ describe('POST /api/v1/kv', () => {
         const rounds = await Promise.all(Array.from({ length: 60 }, (_, i) => {
             const order = [...keys].sort(() => ((i * 7919) % 3) - 1);
             if (i % 2) order.reverse();
-            return batch(order.map((key) => ({ op: i % 5 ? 'incr' : 'delete', ns, key, delta: 1, forever: true })));
+            return batch(order.map((key) => (i % 5 ? { op: 'incr', ns, key, delta: 1, forever: true } : { op: 'delete', ns, key })));
         }));
         for (const answer of rounds) assert.equal(answer.status, 200, answer.text);
     });

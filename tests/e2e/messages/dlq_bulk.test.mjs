@@ -41,7 +41,7 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
         await deadLetters(c.queen, queue, Object.keys(errors), { reason: (id) => errors[id] });
         const report = (more) => c.queen.get(`/api/v1/dlq/reasons?queue=${queue}${more}`);
         assert.equal((await report('')).json.total, 5);
-        assert.match((await report('&groupBy=case')).headers['queen-warning'], /reason or cause/);
+        assert.match((await report('&groupBy=case')).json.error, /reason or cause/);
         const { reasons } = (await report('&groupBy=cause')).json, [silent, declined] = reasons.map(({ cause }) => cause);
         assert.deepEqual(reasons.map((row) => [row.count, row.variants]), [[3, 2], [2, 2], [1, 1]]);
         assert.equal(silent, 'no answer in <*> s');

@@ -85,7 +85,7 @@ describe('messages', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['c', 'd'], { batch: 2 });
         assert.deepEqual(await marks({ queue }), ['f:pending', 'e:pending', 'd:processing', 'c:processing', 'b:dead_letter', 'a:completed']);
         assert.deepEqual((await list({ queue })).mode, { hasQueueMode: true, busGroupsCount: 0, type: 'queue' });
-        for (const [status, expected] of [['pending', 'fe'], ['processing', 'dc'], ['dead_letter', 'b'], ['completed', 'a'], ['nonsense', '']]) {
+        for (const [status, expected] of [['pending', 'fe'], ['processing', 'dc'], ['dead_letter', 'b'], ['completed', 'a'], ['failed', 'b']]) {
             assert.equal((await ids({ queue, status })).join(''), expected, status);
             assert.equal((await ids({ queue, status, limit: 1, offset: 1 })).join(''), expected.slice(1, 2), status);
         }

@@ -55,10 +55,10 @@ describe('a search for waiting jobs', () => {
         assert.deepEqual((await find({ text, from: createdAt, to: createdAt })).ids, ['debounced']);
     });
 
-    it('needs the opt-in, and warns about a wrong one', async () => {
+    it('needs the opt-in, and refuses a wrong one', async () => {
         assert.deepEqual((await search(c.queen, { text })).ids, ['retrying']);
         const answer = await c.queen.get(searchTarget({ text, includeWaiting: 'please' }));
-        assert.match(answer.headers['queen-warning'], /includeWaiting was ignored/);
+        assert.match(answer.json.error, /includeWaiting/);
     });
 
     it('keeps tenants apart, and finds the timers of a queue that does not exist yet', async () => {

@@ -224,15 +224,14 @@ describe('a list of queues', () => {
         assertError(await popList(c.queen, [queue], { consumerGroup: 'g', subscriptionFrom: 'soon' }), 400, /subscriptionFrom/);
         assertError(await popList(c.queen, [{ queue, consumerGroup: 'g' }, 'b'], { conflation: true }), 400, /conflation requires consumerGroup/);
         assert.equal((await c.queen.get(`/api/v1/resources/queues/${queue}`)).status, 404);
-        assert.match((await popList(c.queen, [{ queue, autoAck: true }])).headers['queen-warning'], /autoAck/);
+        assert.match((await popList(c.queen, [{ queue, autoAck: true }])).json.error, /autoAck/);
     });
 
-    it('in next is refused without failing the acks, and ignored beside queue', async () => {
+    it('in next is refused without failing the acks, but with them beside queue', async () => {
         const queue = await jobQueue(c.queen, jobIds(3));
         const refused = (await ackNext(c.queen, (await c.queen.take(queue, ['j0'])).json, { queues: [{}] })).json;
         assert.deepEqual([refused.results[0].success, refused.next.status, refused.next.error], [true, 400, 'queues[0]: queue is required']);
         const answer = await ackNext(c.queen, (await c.queen.take(queue, ['j1'])).json, { queue, queues: [{ queue: unique() }] });
-        assert.match(answer.headers['queen-warning'], /next.queues was ignored/);
-        await new Batch(c.queen, answer.json.next).complete();
+        assert.match(answer.json.error, /next.queues cannot be combined/);
     });
 });

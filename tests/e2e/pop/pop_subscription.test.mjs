@@ -20,7 +20,7 @@ describe('pop subscription', { concurrency: 8 }, () => {
         assert.deepEqual(await all(await old()), ['old1', 'old2']);
     });
 
-    for (const mode of ['all', 'ALL', 'from_beginning', 'earliest', '', 'nwe']) {
+    for (const mode of ['all', 'ALL', 'from_beginning', 'earliest', '']) {
         it(`subscriptionMode=${mode} is all`, async () => {
             assert.deepEqual(await all(await old(), { subscriptionMode: mode }), ['old1', 'old2']);
         });

@@ -99,7 +99,7 @@ describe('an append with expectedPartitionId', () => {
         assert.equal(await logOf(stale.queue), 'xa');
     });
 
-    it('is obeyed where it is misspelled or misplaced, or else refused', async () => {
+    it('is refused where it is misspelled or misplaced', async () => {
         const stale = await staleItem(), { expectedPartitionId: id, ...item } = stale;
         for (const [path, body] of [
             ['push', { items: [{ ...item, expected_partition_id: id }] }],
@@ -108,12 +108,9 @@ describe('an append with expectedPartitionId', () => {
             [`push?expected_offset=1&expectedPartitionID=${id}`, { items: [{ ...item, expectedOffset: undefined }] }],
             ['transaction', { operations: [{ type: 'push', items: [item], expectedPartitionId: id }] }],
         ]) {
-            const answer = await post(path, body);
-            assertReplaced(answer, stale);
-            assert.match(answer.headers['queen-warning'], /should be sent as expectedPartitionId/);
+            assertError(await post(path, body), 400, /expected(PartitionId|Offset)/);
         }
-        assertError(await post('push', { items: [item, { ...item, partition: 'q' }], expectedPartitionId: id }), 400, /expectedPartitionId cannot be obeyed/);
-        assertError(await post('ephemeral/push', { queue: unique(), messages: [{ payload: 1, expectedPartitionId: id }] }), 400, /expectedPartitionId is not supported/);
+        assertError(await post('ephemeral/push', { queue: unique(), messages: [{ payload: 1, expectedPartitionId: id }] }), 400, /expectedPartitionId" is not supported/);
         assert.equal(await logOf(item.queue), 'x');
     });
 

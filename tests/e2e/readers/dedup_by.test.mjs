@@ -112,11 +112,9 @@ describe('a reader of messages that share an id', () => {
         assert.equal((await stored(reader)).dedupBy, undefined);
     });
 
-    it('warns of a foreign value, which releases have ignored, and of the option without a source', async () => {
+    it('refuses an unknown value, and warns of the option without a source', async () => {
         const send = (options) => c.queen.post('/api/v1/configure', { queue: unique(), options });
-        const foreign = await send({ dedupBy: 'email', leaseTime: 7 });
-        assert.deepEqual([foreign.json.options.leaseTime, foreign.json.options.dedupBy], [7, undefined]);
-        assert.match(foreign.headers['queen-warning'], /dedupBy was ignored.*"transactionId" or "message"/);
+        assert.match((await send({ dedupBy: 'email' })).json.error, /dedupBy.*"transactionId" or "message"/);
         assert.match((await send({ dedupBy: 'message' })).headers['queen-warning'], /dedupBy has no effect until from/);
     });
 });

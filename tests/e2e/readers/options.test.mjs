@@ -76,11 +76,8 @@ describe('the options of a reading queue', () => {
         assert.deepEqual(await groups(source), []);
     });
 
-    it('partitionBy and start are ignored with a warning in a queue that reads none, whatever their values', async () => {
-        const answer = await send(unique(), { partitionBy: { own: 'data' }, start: '2027-01-01' });
-        assert.equal(answer.status, 200, answer.text);
-        assert.match(answer.headers['queen-warning'], /partitionBy was ignored.*start was ignored/);
-        assert.deepEqual([answer.json.options.partitionBy, answer.json.options.start], [undefined, undefined]);
+    it('partitionBy and start are refused in a queue that reads none', async () => {
+        for (const options of [{ partitionBy: 'data.id' }, { start: 'all' }]) assertRefusal(await send(unique(), options), undefined, /needs from/);
     });
 
     it('form no loop at any depth, and no chain of over 8 readers, from whichever end it grows', async () => {

@@ -68,8 +68,7 @@ describe('schedules', { concurrency: true }, () => {
         ]) assertError(await tryPut(c.queen, queue, 'k', { payload: 2, ...fields }), status, text);
         assertError(await tryPut(c.queen, queue, 'k'.repeat(513), { everySeconds: 1, payload: 1 }), 413, /^key/);
         for (const after of ['x', '6', '61', '6100', 'ff0061']) assertError(await c.queen.get(`/api/v1/schedules?after=${after}`), 400, /^after/);
-        const warned = await tryPut(c.queen, queue, 'k', { everySeconds: NEVER, payload: 1, timezone: 'Europe/Rome' });
-        assert.match(warned.headers['queen-warning'], /timezone applies only to cron/);
+        assertError(await tryPut(c.queen, queue, 'k', { everySeconds: NEVER, payload: 1, timezone: 'Europe/Rome' }), 400, /timezone applies only to cron/);
         assert.deepEqual(await show(c.queen, queue, 'k'), before);
     });
 

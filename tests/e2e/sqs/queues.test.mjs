@@ -218,7 +218,7 @@ describe('queues over SQS', { concurrency: true }, () => {
             [{ attributes: { RedrivePolicy: redrive('a').replace(':a"', ':%ff"') } }, /^sqs of queue/],
             [{ attributes: { DeduplicationScope: 'queue' } }, /only to a FIFO/],
             [{ attributes: { VisibilityTimeout: '5' } }, /leave it out/], [{ attributes: { DelaySeconds: '5' } }, /leave it out/],
-        ]) assert.match((await configure(queue, { sqs })).headers['queen-warning'].split('option sqs was ignored: ')[1], error);
+        ]) assert.match((await configure(queue, { sqs })).json.error, error);
         assert.deepEqual(await attributes(queue, 'MaximumMessageSize'), { MaximumMessageSize: '2048' });
     });
 });

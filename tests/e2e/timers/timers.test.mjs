@@ -103,10 +103,11 @@ describe('timers', () => {
         const cancel = (body, query = '') => c.queen.request('DELETE', `/api/v1/timers/${queue}/k${query}`, { body: JSON.stringify(body) });
         await run(c, [timer(queue, 'k')]);
         assert.equal((await cancel({ txn: 'x', dryRun: true })).status, 400);
+        assert.equal((await cancel({ txn: 'x' }, '?txn=y')).status, 400);
         assert.deepEqual((await cancel({ txn: 'x' })).json, { ok: true, status: 'cancelled', queue, timerKey: 'k', txn: 'txn-k' });
         for (const [body, query, txn, warning] of [
             [{ txn: 'x' }, '', 'x', /^$/], [{ txn: 7 }, '', '7', /^$/], [{ txn: null }, '', null, /^$/], [{ txn: 'x' }, '?txn=x', 'x', /^$/],
-            [{ txn: 'x' }, '?txn=y', 'y', /txn in the body/], [{ txn: 'x', comment: 'old' }, '', 'x', /comment/],
+            [{ txn: 'x', comment: 'old' }, '', 'x', /comment/],
         ]) {
             const answer = await cancel(body, query);
             assert.deepEqual([answer.status, answer.json.status, answer.json.txn], [200, 'absent', txn]);
@@ -213,8 +214,8 @@ describe('timers', () => {
                 assert.match(answer.text, text);
             }
             assert.match((await c.queen.post(`/api/v1/${route}`, { [member]: [{ queue }] })).text, /op is missing; it must be schedule, reschedule or cancel/);
-            const both = await send(queue, '"delayMs":0,"DeliverAt":"9999-01-01","payload":"MQ==","data":2');
-            assert.match(both.headers['queen-warning'], /deliverAt was ignored.*data was ignored/);
+            for (const more of ['"DeliverAt":"9999-01-01"', '"data":2']) assert.match((await send(queue, `"delayMs":0,"payload":"MQ==",${more}`)).text, /not both/);
+            await send(queue, '"delayMs":0,"payload":"MQ=="');
             assert.deepEqual((await drain(c, queue, 1)).map((m) => m.data), [1]);
         });
     }

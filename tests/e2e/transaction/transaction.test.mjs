@@ -68,7 +68,7 @@ describe('transaction', () => {
             const trace = '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90';
             const body = `{"operations":[
                 {"type":"push","items":[{"queue":"${target}","partition":"p","payload": {"a":1.0,"a":12345678901234567890123} ,"transactionId":"t1","traceId":"${trace}"},
-                                        {"queue":"${target}","partition":"p","data":"\\u0041","traceId":"no uuid"}]},
+                                        {"queue":"${target}","partition":"p","data":"\\u0041","traceId":""}]},
                 {"type":"ack","transactionId":"m1","partitionId":"${b.partitionId}","consumerGroup":"g","leaseId":"${b.leaseId}","error":null},
                 {"type":"push","queue":"${target}","partition":null,"transactionId":""},
                 {"type":"ack","transactionId":"m2","partitionId":"${b.partitionId}","consumerGroup":"g","status":"ok"}],

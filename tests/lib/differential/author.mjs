@@ -94,6 +94,7 @@ export class Author {
         const id = this.uses('repeatedIds', 0.25) ? this.message().id : this.newId();
         this.#pushed.push({ queue, id });
         const item = { queue, id, partition: this.partition(), ...this.#fields('item') };
+        if (item.partition || !this.#jobQueues.has(queue)) delete item.uniqueKey;
         if (!this.#jobQueues.has(queue) || !this.uses('flows', 0.7)) return item;
         const rule = this.pick([{}, { concurrency: 1 }, { concurrency: 1 }, { concurrency: 2, cooldownSeconds: 1800 }, { after: this.pick(['completed', 'ended']) }]);
         return { queue, id, delaySeconds: item.delaySeconds, flow: { key: this.pick(['f', 'f', 'e']), ...rule, strict: true } };
@@ -139,6 +140,10 @@ export class Author {
         const status = () => (this.chance(this.failureShare) ? this.pick(FAILURES) : undefined);
         const ofAll = this.chance(0.3) ? { status: status() } : {}; // as a handler of whole batches does
         const acks = messages.map(({ queue, id }) => ({ queue, id, status: status(), ...ofAll, withoutLease, ...this.#fields('ack') }));
+        for (const ack of acks) {
+            if (ack.status !== 'retry') delete ack.unstarted;
+            if (ack.status !== 'retry' && ack.status !== 'failed') delete ack.delaySeconds;
+        }
         if (this.uses('transactions', 0.5)) {
             return { do: 'transaction', consumerGroup, acks, items: times(this.below(3), () => this.item()), ...this.some({ requireLeases: true }) };
         }

@@ -78,7 +78,7 @@ export const FEATURES = {
     retryPauses: {
         share: 0.3,
         options: (a) => ({ ...retryDelay(a), ...a.some({ retryMode: a.pick(['later', 'inOrder']), retryBackoff: 3 }, 0.5) }),
-        pop: (a) => a.some({ batchRetries: true, batch: 10, partitions: 10 }, 0.2),
+        pop: (a) => (a.chance(0.2) ? { batchRetries: true, batch: 10, partitions: 10 } : {}),
         ack: (a) => a.some({ delaySeconds: a.pick([0, 1800]), unstarted: true }, 0.15),
     },
     jobs: {

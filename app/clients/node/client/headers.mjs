@@ -1,4 +1,4 @@
-// Checks a job's headers. The broker would drop a bad one with only a warning.
+// Checks a job's headers.
 import { isRecord } from './input.mjs';
 
 const MAX_HEADERS = 64;

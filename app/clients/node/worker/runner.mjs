@@ -173,7 +173,7 @@ export class Runner {
         const { job, lostLease } = slot.attempt;
         // A handler that was told to stop has neither failed nor finished its work.
         const ack = ackOf(slot.message, lostLease ? { status: 'retry' } : outcome);
-        if (!job) ack.unstarted = true;
+        if (!job && ack.status === 'retry') ack.unstarted = true;
         if (job && ack.error !== undefined) {
             this.#awaitAtStop(reports.failure(job, errorOf(outcome), ack.error));
         }

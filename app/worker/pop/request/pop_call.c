@@ -67,7 +67,6 @@
 #include "worker/pop/deliver/pop_encrypted.h"
 #include "worker/pop/deliver/pop_exhausted.h"
 #include "worker/pop/deliver/pop_return.h"
-#include "worker/pop/request/pop_registered.h"
 #include "worker/pop/request/pop_request.h"
 #include "worker/pop/request/pop_result.h"
 #include "worker/pop/wait/pop_wake.h"
@@ -579,14 +578,9 @@ void pop_call_run(struct pop_call *call)
         on_woken(call);
 }
 
-/* `refusal` is NULL, unless pop_registered_check() refuses the call. */
-static void on_start(struct pop_call *call, const struct pop_result *refusal)
+static void call_begin(struct pop_call *call)
 {
     const struct pop_request *request = call->request;
-    if (refusal != NULL) {
-        call_end(call, *refusal);
-        return;
-    }
     request_set_state(call->client, call);
     if (request->wait) {
         request_park(call->client, on_left);
@@ -618,9 +612,5 @@ void pop_call_start(struct worker *w, struct request *client, const struct pop_p
         caller->done(caller, &(struct pop_result){.outcome = POP_OVERLOADED});
         return;
     }
-    struct pop_call *call = pop_call_new(w, client, params, caller);
-    if (params->from_error == NULL)
-        on_start(call, NULL);
-    else
-        pop_registered_check(call, params->from_error, on_start);
+    call_begin(pop_call_new(w, client, params, caller));
 }

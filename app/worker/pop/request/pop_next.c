@@ -156,7 +156,7 @@ struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_v
     if (!valid) {
         next->stage = NEXT_FINAL;
     } else if (!next->params.auto_ack && /* what that delivers cannot be handed back */
-               next->params.from_error == NULL && !maintenance_is_on(w->shm, MAINTENANCE_POP)) {
+               !maintenance_is_on(w->shm, MAINTENANCE_POP)) {
         next->caller.receipt = &next->early;
         next->idle = pop_call_new(w, r, &next->params, &next->caller);
     }

@@ -4,7 +4,6 @@
 #include "base/subscription.h"
 #include "log/spread.h"
 #include "wire/json_field.h"
-#include "wire/stray.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
 #include "worker/core/queue_list.h"
@@ -24,7 +23,6 @@ struct reading {
 enum param_type {
     PARAM_INT,
     PARAM_BOOL,
-    PARAM_LENIENT_BOOL, /* a wrong value in a query only gets a warning */
     PARAM_WISH,
     PARAM_TEXT,
 };
@@ -37,11 +35,11 @@ static const struct param {
     {"batch", PARAM_INT, offsetof(struct reading, each.batch)},
     {"partitions", PARAM_INT, offsetof(struct reading, each.partitions)},
     {"leaseSeconds", PARAM_INT, offsetof(struct reading, each.lease_seconds)},
-    {"batchRetries", PARAM_LENIENT_BOOL, offsetof(struct reading, each.batch_retries)},
+    {"batchRetries", PARAM_BOOL, offsetof(struct reading, each.batch_retries)},
     {"consumerGroup", PARAM_TEXT, offsetof(struct reading, each.group)},
     {"timeout", PARAM_INT, offsetof(struct reading, p.timeout)},
     {"wait", PARAM_BOOL, offsetof(struct reading, p.wait)},
-    {"commitOnDelivery", PARAM_LENIENT_BOOL, offsetof(struct reading, commit_on_delivery)},
+    {"commitOnDelivery", PARAM_BOOL, offsetof(struct reading, commit_on_delivery)},
     {"autoAck", PARAM_BOOL, offsetof(struct reading, p.auto_ack)},
     {"where", PARAM_TEXT, offsetof(struct reading, where)},
     {"autopilot", PARAM_BOOL, offsetof(struct reading, p.autopilot)},
@@ -75,10 +73,6 @@ static bool param_from_query(const struct param *param, struct slice query, stru
         return uri_param_int(query, param->name, out, err);
     case PARAM_BOOL:
         return uri_param_bool(query, param->name, out, err);
-    case PARAM_LENIENT_BOOL:
-        if (!uri_param_bool(query, param->name, out, err))
-            input_ignore("%s was ignored: it must be true or false", param->name);
-        return true;
     case PARAM_WISH:
         return pop_read_wish(query, param->name, arena, out, err);
     case PARAM_TEXT:
@@ -96,7 +90,6 @@ static bool param_from_json(const struct param *param, struct json_value v, stru
     case PARAM_INT:
         return json_field_int(v, param->name, out, err);
     case PARAM_BOOL:
-    case PARAM_LENIENT_BOOL:
         return json_field_bool(v, param->name, out, err);
     case PARAM_WISH:
         if (!json_field_bool(v, param->name, &yes, err))
@@ -134,9 +127,10 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
 {
     struct slice mode = slice_trim(p->mode), from = slice_trim(p->from);
     bool only_new = subscription_is_new(mode);
+    /* Beside subscriptionFrom, Queen MQ's examples send the mode "timestamp". */
     if (!only_new && mode.n > 0 && from.n == 0 && !subscription_is_all(mode))
-        input_warn("subscriptionMode \"%.*s\" is not all or new, and counts as all",
-                   INPUT_QUOTE(mode));
+        return err_set(err, "subscriptionMode \"%.*s\" is unknown; send all or new",
+                       INPUT_QUOTE(mode));
     p->mode = only_new ? SLICE_LITERAL("new") : SLICE_LITERAL("all");
     p->from = from;
     if (from.n == 0)
@@ -165,8 +159,7 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
 static void pop_skip_frames(struct slice query, struct arena *arena)
 {
     struct slice ignored;
-    if (!uri_param_text(query, "frames", arena, &ignored, NULL))
-        input_ignore("frames was ignored: it must be true or false");
+    (void)!uri_param_text(query, "frames", arena, &ignored, NULL);
 }
 
 static struct reading pop_defaults(const struct worker *w, const struct pop_params *p,
@@ -174,7 +167,9 @@ static struct reading pop_defaults(const struct worker *w, const struct pop_para
 {
     struct reading in = {
         .p = *p, .each = {.group = group, .batch = POP_LEFT_OUT, .partitions = POP_LEFT_OUT}};
-    in.p.mode = slice_of(w->settings.default_subscription_mode);
+    bool only_new =
+        subscription_is_new(slice_trim(slice_of(w->settings.default_subscription_mode)));
+    in.p.mode = only_new ? SLICE_LITERAL("new") : SLICE_LITERAL("all");
     return in;
 }
 
@@ -185,10 +180,8 @@ static void pop_apply_limits(const struct worker *w, const struct pop_params *p,
         !(slice_is(p->partition, DEFAULT_PARTITION) &&
           queue_list_spread(w->spread_queues, q->queue) == SPREAD_JOBS))
         input_ignore("partitions has no effect on a pop of one partition");
-    if (q->batch_retries && (q->batch == POP_LEFT_OUT || q->partitions == POP_LEFT_OUT)) {
-        input_ignore("batchRetries has no effect without both batch and partitions");
-        q->batch_retries = false;
-    }
+    if (q->batch_retries && (q->batch == POP_LEFT_OUT || q->partitions == POP_LEFT_OUT))
+        input_refuse("batchRetries needs both batch and partitions");
     if (q->batch != POP_LEFT_OUT)
         q->batch = input_clamp("batch", q->batch, 1, POP_MAX_BATCH);
     if (q->partitions != POP_LEFT_OUT)
@@ -286,10 +279,8 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     if (in->where.n > 0)
         return err_set(err, WHERE_NOT_SUPPORTED);
     p->auto_ack |= in->commit_on_delivery; /* its newer name */
-    if (!pop_normalize_subscription(p, arena, err)) {
-        p->from = SLICE_LITERAL("");
-        p->from_error = arena_cstr(arena, slice_of(err->text));
-    }
+    if (!pop_normalize_subscription(p, arena, err))
+        return false;
     const char *conflict = pop_conflict(p);
     refusal->is_conflict = conflict != NULL;
     if (conflict != NULL)
@@ -418,7 +409,7 @@ static bool pop_read_next(struct json_value next, struct arena *arena, struct re
     if (!json_present(queue))
         return err_set(err, "queue is required");
     if (json_present(list))
-        input_ignore("next.queues was ignored: it cannot be combined with queue");
+        input_refuse("next.queues cannot be combined with next.queue");
     in->p.kind = json_present(partition) ? POP_OF_PARTITION : POP_OF_QUEUE;
     return json_field_string(queue, "queue", arena, &in->each.queue, err) &&
            json_field_string(partition, "partition", arena, &in->p.partition, err) &&
@@ -431,11 +422,10 @@ bool pop_params_from_next(struct worker *w, struct request *r, struct json_value
 {
     struct reading in = pop_defaults(w, p, group);
     *refusal = (struct pop_refusal){.status = 400};
-    input_current()->conditions_lacked |= STRAY_WHERE; /* the acks have been read */
     if (!pop_read_next(next, request_arena(r), &in, &refusal->err))
         return false;
     if (in.p.wait || in.p.timeout != 0)
-        input_ignore("next never waits, so its wait and timeout were ignored");
+        input_refuse("next never waits; leave out its wait and timeout");
     in.p.of_ack = true;
     in.p.wait = false;
     in.p.timeout = 0;

@@ -155,10 +155,6 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         (void)err_set(&refusal->err, "%s; nothing was consumed, retry as after a timeout",
                       result->error);
         break;
-    case POP_INVALID:
-        *refusal = (struct pop_refusal){.status = 400};
-        (void)err_set(&refusal->err, "%s", result->error);
-        break;
     }
     return 0;
 }

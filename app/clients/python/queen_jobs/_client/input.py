@@ -114,7 +114,7 @@ def timer_of(
 def headers_of(*sources: Mapping[str, str] | None) -> dict[str, Any]:
     """Returns the field `headers`, if there are any. Later sources win.
 
-    They are checked here, because the broker would drop a bad header with only a warning.
+    They are checked here, so that a bad header does not fail the adds that share its request.
     """
     headers = {}
     for source in sources:
