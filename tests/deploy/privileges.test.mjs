@@ -132,7 +132,8 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip: skipFor(BEFORE_UN
             [[], [], ['push', 'push_unique'], ['push_as', 'push_unique_as']]);
         assert.match(output, /PUBLIC to call queen.push_unique, and granted it to shop\. .*grant execute on function queen.push_unique to ROLE/);
         assert.match(output, /PUBLIC to call queen.push_unique_as, and granted it to \\?"Back Office/);
-        await db.sql("select queen.push_unique('q', 'k', '1'::json)", 'shop');
+        await db.sql("insert into queen.queues (name, lease_scope) values ('jobs', 'message')");
+        await db.sql("select queen.push_unique('jobs', 'k', '1'::json)", 'shop');
         await assert.rejects(db.sql("select queen.push_unique_as(gen_random_uuid(), 'q', 'k', '1'::json)", 'shop'), /permission denied/);
     }
 

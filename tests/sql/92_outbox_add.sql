@@ -60,6 +60,7 @@ from (values
      '% 64 headers')
 ) as cases (options, error);
 select throws_like($$select queen.push_flow('q', '1', null)$$, 'flow must be an object%');
+select throws_like($$select queen.push_unique('none', 'k', '1')$$, 'unique_key needs a job queue%');
 select throws_like($$select queen.push_unique('q', null, '1')$$, 'unique_key has 0 bytes%');
 select lives_ok(format($$select queen.add('q', '1', %L)$$, options))
 from unnest(array[null, 'null', '{"flow": null, "other": null, "headers": {}, "traceId": ""}']) as options;

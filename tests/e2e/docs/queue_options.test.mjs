@@ -96,7 +96,7 @@ describe('the table of queue options', () => {
         assert.equal(await retryPauseMs(c.instance, { retryDelay: 1000, retryBackoff: 100 }, 9), documented.retryDelayMax);
     });
 
-    for (const { option, range, numbers, meaning } of rows) {
+    for (const { option, range, numbers } of rows) {
         it(`${option}: ${range}`, async () => {
             const queue = unique();
             const accepts = async (value, result = value) => {

@@ -105,7 +105,7 @@ describe('as the manual says,', { concurrency: true }, () => {
         it(`column ${column + 1} of the table of kinds says what works`, async () => {
             const queue = unique(), job = `/api/v1/jobs/${queue}`;
             const promised = (row) => quoted('docs/concepts.md', new RegExp(`\\| \\[?${row}[^|]*\\| (.*)`)).split('|')[column].trim() === 'Yes';
-            const push = async (transactionId, fields) => (await c.queen.post('/api/v1/push', { items: [{ queue, partition, transactionId, payload: 1, ...fields }] })).json[0].status;
+            const push = async (transactionId, fields) => (await c.queen.post('/api/v1/push', { items: [{ queue, partition, transactionId, payload: 1, ...fields }] })).json[0]?.status;
             const cancels = async (id) => (await c.queen.post(`${job}/${id}/cancel`, { running: true })).status === 200;
             await c.queen.configure(queue, { ...options, retryDelay: 3600000 });
             await push('a');
@@ -116,7 +116,7 @@ describe('as the manual says,', { concurrency: true }, () => {
             assert.equal(await cancels('a'), promised('Cancel while waiting'));
             await push('b', { delaySeconds: 3600 });
             assert.equal(await cancels('b'), promised('Cancel while scheduled'));
-            await push('c', { uniqueKey: 'k' });
+            await push('c', { uniqueKey: promised('`uniqueKey`') ? 'k' : null });
             assert.equal(await push('d', { uniqueKey: 'k' }) === 'duplicate', promised('`uniqueKey`'));
             assert.equal(await cancels('c'), promised('Cancel while ready'));
         });

@@ -7,7 +7,7 @@ import { STOP_CURSOR_WRITES } from '../../lib/internals/log_locks.mjs';
 import { jobIds, jobQueue, wide } from '../../lib/jobs.mjs';
 import { entries, popList, takeFromList } from '../../lib/lists.mjs';
 import { ackNext, idsOf, orderedQueue } from '../../lib/next.mjs';
-import { assertError, Batch, QUEUE_MODE, unique, useQueen } from '../../lib/queen.mjs';
+import { assertError, QUEUE_MODE, unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
 const LONG = { wait: true, timeout: 20000 };
