@@ -57,7 +57,7 @@ for (const [kind, makeQueue] of [['an ordered queue', orderedQueue], ['a job que
         it('gets nothing from a paused queue, and does not wait', async () => {
             const { queue, first } = await start(['a', 'b']);
             await c.queen.configure(queue, { paused: true }, { mode: 'merge' });
-            assert.match((await ackNext(c.queen, first, { queue, wait: true })).json.error, /next never waits/);
+            assert.match((await c.queen.post('/api/v1/ack/batch', { acknowledgments: [], next: { queue, wait: true } })).json.error, /next never waits/);
             const { json } = await ackNext(c.queen, first, { queue, batch: 1 });
             assert.deepEqual([json.results[0].success, json.next], [true, null]);
         });

@@ -231,7 +231,7 @@ describe('a list of queues', () => {
         const queue = await jobQueue(c.queen, jobIds(3));
         const refused = (await ackNext(c.queen, (await c.queen.take(queue, ['j0'])).json, { queues: [{}] })).json;
         assert.deepEqual([refused.results[0].success, refused.next.status, refused.next.error], [true, 400, 'queues[0]: queue is required']);
-        const answer = await ackNext(c.queen, (await c.queen.take(queue, ['j1'])).json, { queue, queues: [{ queue: unique() }] });
+        const answer = await c.queen.post('/api/v1/ack/batch', { acknowledgments: [], next: { queue, queues: [{ queue: unique() }] } });
         assert.match(answer.json.error, /next.queues cannot be combined/);
     });
 });
