@@ -128,7 +128,7 @@ static int trace_read_names(struct arena *arena, struct json_value v, struct tra
         ignored |= element.type != JSON_STRING;
     }
     if (ignored)
-        input_refuse("traceNames must hold only strings");
+        input_ignore("traceNames holds a value that is not a string, which was ignored");
     if (count > TRACE_MAX_NAMES) {
         (void)err_set(err, "traceNames has %zu names, the limit is %d", count, TRACE_MAX_NAMES);
         return 413;

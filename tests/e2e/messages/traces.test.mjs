@@ -55,8 +55,7 @@ describe('traces', { concurrency: 4 }, () => {
         const [m] = (await get(`${partitionId}/t`)).traces;
         assert.deepEqual([m.data, m.event_type, m.consumer_group, m.worker_id, m.trace_names], [null, 'info', '__QUEUE_MODE__', null, []]);
         await added({ partitionId, transactionId: 'u', traceNames: 7 });
-        await added({ partitionId, transactionId: 'u', traceNames: ['n'] });
-        assertError(await add({ partitionId, transactionId: 'u', data: {}, traceNames: ['n', 7] }), 400, /traceNames/);
+        await added({ partitionId, transactionId: 'u', traceNames: ['n', 7, null] });
         assert.deepEqual((await get(`${partitionId}/u`)).traces.map((t) => t.trace_names), [[], ['n']]);
     });
 
