@@ -102,8 +102,12 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
         !json_field_string(f.lease_id, "leaseId", arena, &item->lease_id, err))
         return false;
     if (!single && json_present(f.group) &&
-        !slice_equal(json_prose(f.group, arena), call->consumer_group))
-        input_refuse("consumerGroup applies to all acks; send it beside acknowledgments");
+        !slice_equal(json_prose(f.group, arena), call->consumer_group)) {
+        if (slice_is(call->consumer_group, QUEUE_MODE_GROUP))
+            input_refuse("consumerGroup applies to all acks; send it beside acknowledgments");
+        else
+            input_ignore("an ack's consumerGroup was ignored; that of the call applies");
+    }
     json_field_prose(f.reason, arena, &item->reason);
     item->lacks_partition = !uuid_read(partition, &item->partition_id);
     if (item->lacks_partition)

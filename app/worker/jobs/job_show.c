@@ -186,15 +186,18 @@ static void show_pending(struct job_call *call)
 static int64_t show_read_timeout(const struct settings *s)
 {
     struct err err;
-    bool wait = false;
+    const struct input *input = input_current();
+    struct slice sent;
+    bool wait = false, has_wait = false;
     int64_t timeout = INT64_MIN;
-    if (!uri_param_bool(input_current()->query, "wait", &wait, &err) ||
-        !uri_param_int(input_current()->query, "timeout", &timeout, &err))
+    if (!uri_param(input->query, "wait", input->arena, &sent, &has_wait, &err) ||
+        !uri_param_bool(input->query, "wait", &wait, &err) ||
+        !uri_param_int(input->query, "timeout", &timeout, &err))
         input_refuse("%s", err.text);
     if (timeout == INT64_MIN)
         timeout = s->pop_default_timeout_ms < s->pop_max_timeout_ms ? s->pop_default_timeout_ms
                                                                     : s->pop_max_timeout_ms;
-    else if (!wait)
+    else if (!has_wait) /* a generated client sends its default beside wait=false */
         input_refuse("timeout needs wait=true");
     return wait ? input_clamp("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
 }
