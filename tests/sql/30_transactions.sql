@@ -51,7 +51,7 @@ begin
         array_fill('t'::bytea, array[cardinality(p_timers)]),
         row(v_queues, v_partitions, v_counts, v_hashes, array_fill(null::uuid, array[cardinality(v_queues)]),
             array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(-1::bigint, array[cardinality(v_queues)]),
-            null, null, null, null, null, null, null, null, p_keys, array_fill(gen_random_uuid(), array[cardinality(p_keys)])),
+            null, null, null, null, null, null, null, null, p_keys, array_fill(gen_random_uuid(), array[cardinality(p_keys)]), null, null),
         v_blobs,
         row(string_to_array(p_leases, ' '), v_pids, array_fill('g'::text, array[cardinality(v_pids)]), v_workers, v_ends, v_ack_counts,
             v_ack_hashes, v_statuses, null, null),

@@ -47,7 +47,7 @@ describe('moving a job', () => {
         assert.deepEqual([(await take()).deliveryAttempt, (await jobs.get('a')).json.retriesLeft], [2, 1]);
     });
 
-    it('keeps the flow, and changes the order in it', async () => {
+    it('keeps the flow, and the order of its after jobs', async () => {
         const key = unique(), last = { key, after: 'ended' };
         const { jobs, move, take } = await queueWith([{ ...HOUR, flow: { key } }, { ...HOUR, transactionId: 'b', flow: { key, concurrency: 1 } },
             { transactionId: 'c', flow: last }, { transactionId: 'd', flow: last }]);
@@ -57,7 +57,7 @@ describe('moving a job', () => {
         await quiet(c.instance);
         assert.deepEqual((await jobs.get('b')).json.flow, { key, concurrency: 1, waitsFor: 'place' });
         await ack(first, 'completed');
-        for (const id of ['b', 'd', 'c']) {
+        for (const id of ['b', 'c', 'd']) {
             if (id === 'c') await move(id, SOON);
             const job = await take();
             assert.equal(job.transactionId, id);

@@ -36,6 +36,11 @@ void push_links_warn_dropped(const struct push_links *links, const char *)
 }
 
 /* The linker needs these; the tests do not reach them. */
+int64_t queue_list_byte_limit(const void *, struct slice)
+{
+    abort();
+}
+
 struct dedup_vouch dedup_ask(struct shm *, struct slice, struct slice, const struct txn_hash *,
                              size_t, struct dedup_suspects *)
 {
