@@ -115,6 +115,15 @@ bool push_condition_read(struct arena *arena, const struct push_condition_member
            err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
 }
 
+/* Whether the item is a message as a pop gave it, whose partitionId only tells where it was. */
+static bool item_is_forwarded(struct json_iter at)
+{
+    struct json_value object, created_at;
+    return json_next(&at, &object) &&
+           json_pick(object, &(struct json_field){"createdAt", &created_at}, 1, NULL) &&
+           json_present(created_at);
+}
+
 /* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */
 static int item_link(struct request *r, struct json_value link, const struct uuid *source,
                      bool has_payload, struct push_item *item, struct err *err)
@@ -156,6 +165,7 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         {"data", &data},
         {"type", NULL}};
     size_t count = origin == PUSH_TRANSACTION ? 16 : sink ? 9 : 14;
+    const struct json_iter start = *at;
     if (!json_field_next_pick(at, fields, count, err))
         return 400;
     if (origin == PUSH_SINK && !json_present(payload) && data.type != JSON_ABSENT)
@@ -205,6 +215,9 @@ int push_item_parse(struct worker *w, struct request *r, struct json_iter *at,
         status = flow_parse(r, flow, item, &delay.flow, err);
     if (status == 0)
         status = item_delay(w, arena, delay_seconds, deliver_at, delay, item, err);
+    if (json_present(condition.partition_id) && !json_present(condition.expected_offset) &&
+        item_is_forwarded(start))
+        condition.partition_id = (struct json_value){.type = JSON_ABSENT};
     if (status == 0 && !push_condition_read(arena, &condition, item, err))
         return 400;
     return status;

@@ -184,6 +184,15 @@ describe('input that would be misread', () => {
         }
     });
 
+    it('is not a delivered message that is pushed on whole', async () => {
+        const { message } = await leased();
+        const item = { ...message, payload: message.data };
+        const queues = [unique(), unique(), unique()];
+        await post('push', { items: [{ ...item, queue: queues[0] }] });
+        await post('transaction', { operations: [{ type: 'push', items: [{ ...item, queue: queues[1] }] }, { type: 'push', ...item, queue: queues[2] }] });
+        for (const queue of queues) await c.queen.take(queue, ['a']);
+    });
+
     it('includes an unknown status only under strict handling', async () => {
         const ack = { ...(await leased()).ack, status: 'done' };
         for (const [path, body] of [
