@@ -68,6 +68,7 @@ info:
     | A number outside its range | `"leaseTime":-1`, `limit=0` |
     | An option without effect, set to neither its default nor 0; `retryDelay` also at its default | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
     | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
+    | A `traceId` that is no UUID, because Queen MQ's libraries send any text | `request-1` |
     | An ack's `result` that cannot be stored, because a refusal would repeat the job | One of over 64 KiB |
 
     Key/value routes refuse a query string instead.

@@ -26,8 +26,9 @@ bool payload_read_id(struct arena *arena, const char *field, struct json_value v
     struct slice text;
     if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && uuid_read(text, id))
         return true;
+    /* Queen MQ's PHP library and its command line pass on any traceId unchecked. */
     if (json_present(value) && !slice_is(value.raw, "\"\""))
-        input_refuse("%s must be a UUID", field);
+        input_ignore("%s is not a UUID and was ignored", field);
     return false;
 }
 

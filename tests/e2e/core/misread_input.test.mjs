@@ -53,7 +53,7 @@ function refusals({ queue, ack }) {
         [/expected_offset.*expectedOffset/, { expected_offset: 0 }], [/haeders.*headers/, { haeders: { a: 'b' } }], [/Queue.*queue/, { Queue: 'other' }],
         [/uniqueKey/, { uniqueKey: 'k' }], [/uniqueKey/, { uniqueKey: 'k', partition: 'p' }], [/uniqueKey/, { uniqueKey: {} }],
         [/big.*8192/, { headers: { big: 'x'.repeat(9000) } }], [/headers/, { headers: 5 }], [/a b/, { headers: { 'a b': 'c' } }],
-        [/traceId/, { traceId: 'x' }], [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
+        [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
     ];
     const acks = [
         [/lease_id.*leaseId/, { lease_id: ZERO_UUID }], [/stauts.*status/, { stauts: 'failed' }], [/group.*consumerGroup/, { group: 'other' }],
@@ -191,6 +191,12 @@ describe('input that would be misread', () => {
         await post('push', { items: [{ ...item, queue: queues[0] }] });
         await post('transaction', { operations: [{ type: 'push', items: [{ ...item, queue: queues[1] }] }, { type: 'push', ...item, queue: queues[2] }] });
         for (const queue of queues) await c.queen.take(queue, ['a']);
+    });
+
+    it("is not a traceId of another form, which Queen MQ's PHP library and command line send", async () => {
+        const answer = await post('push', { items: [{ queue: unique(), payload: 1, traceId: 'request-1' }] });
+        assert.equal(answer.status, 201, answer.text);
+        assert.match(answer.headers['queen-warning'], /traceId/);
     });
 
     it('includes an unknown status only under strict handling', async () => {
