@@ -14,6 +14,7 @@ static const char *const synonyms[][4] = {
     {"queue", "queuename"},
     {"partition", "partitionname", "partitionkey"},
     {"transactionid", "txn"},
+    {"deliverat", "runat"},
     {"batch", "batchsize"},
     {"where", "filter", "filters"},
     {"expect", "expected"},

@@ -24,6 +24,8 @@ static const struct lack {
     {STRAY_OFFSET, -1, "expectedOffset", APPEND_ADVICE},
     {STRAY_OFFSET, -1, "expectedPartitionId", APPEND_ADVICE},
     {STRAY_OFFSET, -1, "previousTs", APPEND_ADVICE},
+    {STRAY_DELAY, -1, "delaySeconds", APPEND_ADVICE},
+    {STRAY_DELAY, -1, "deliverAt", APPEND_ADVICE},
     {STRAY_WHERE, -1, "where",
      "use a reading queue, which you configure with the options from and where"},
     {STRAY_ADDRESS, 0, "queue", PATH_ADVICE},

@@ -16,6 +16,7 @@ enum stray_lack {
     STRAY_OFFSET = 1 << 0,  /* expectedOffset, expectedPartitionId and previousTs */
     STRAY_WHERE = 1 << 1,   /* a filter of messages */
     STRAY_ADDRESS = 1 << 2, /* queue and partition, which are the path's first two names */
+    STRAY_DELAY = 1 << 3,   /* delaySeconds and deliverAt */
 };
 
 /* Starts the search for the current input. `path` has the path's names, until stray_end(). */

@@ -53,7 +53,7 @@ function refusals({ queue, ack }) {
         [/expected_offset.*expectedOffset/, { expected_offset: 0 }], [/haeders.*headers/, { haeders: { a: 'b' } }], [/Queue.*queue/, { Queue: 'other' }],
         [/uniqueKey/, { uniqueKey: 'k' }], [/uniqueKey/, { uniqueKey: 'k', partition: 'p' }], [/uniqueKey/, { uniqueKey: {} }],
         [/big.*8192/, { headers: { big: 'x'.repeat(9000) } }], [/headers/, { headers: 5 }], [/a b/, { headers: { 'a b': 'c' } }],
-        [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
+        [/runAt.*deliverAt/, { runAt: '2100-01-01' }], [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
     ];
     const acks = [
         [/lease_id.*leaseId/, { lease_id: ZERO_UUID }], [/stauts.*status/, { stauts: 'failed' }], [/group.*consumerGroup/, { group: 'other' }],
@@ -64,6 +64,10 @@ function refusals({ queue, ack }) {
             ...items.map(([text, more]) => [text, 'POST push', { items: [item, { ...item, ...more }] }]),
             ...[{ delaySeconds: 60 }, { partition: 'p' }, { expectedOffset: 0 }].map((more) => [/not read here/, 'POST push', { items: [item], ...more }]),
             [/partition/, 'POST push?partition=p', { items: [item] }],
+            ...[{ delaySeconds: 60 }, { deliverAt: '2100-01-01' }].flatMap((more) => [
+                [/not supported here/, 'POST ephemeral/push', { queue, messages: [{ payload: 1, ...more }] }],
+                [/not supported here/, 'POST /streams/v1/cycle', { query_id: ZERO_UUID, partition_id: ZERO_UUID, consumer_group: 'g', push_items: [{ ...item, ...more }] }],
+            ]),
         ],
         pop: [
             [/group.*consumerGroup/, `${pop}&group=audit`], [/consumergroup.*consumerGroup/, `${pop}&consumergroup=audit`],
@@ -124,7 +128,7 @@ describe('input that would be misread', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_TENANCY_HEADER: 'true', QUEEN_CORS_ORIGINS: 'https://app.example' } });
     const newTenant = () => populate(caller(c.queen, { 'x-queen-tenant': randomUUID() }));
     const post = (path, body, headers = {}) => c.queen.post(`/api/v1/${path}`, body, { headers });
-    const send = (method, path, body) => c.queen.request(method, `/api/v1/${path}`, { body: typeof body === 'object' ? JSON.stringify(body) : body });
+    const send = (method, path, body) => c.queen.request(method, path.startsWith('/') ? path : `/api/v1/${path}`, { body: typeof body === 'object' ? JSON.stringify(body) : body });
     const leased = async () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b']);
