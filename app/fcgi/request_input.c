@@ -151,6 +151,8 @@ void request_input_report(struct request *r, int status)
         warn_about_unread(r);
     if (r->input.strict)
         request_add_header(r, "Preference-Applied", SLICE_LITERAL("handling=strict"));
+    if (r->input.refusal != NULL) /* nothing was ignored or adjusted, because nothing was done */
+        return;
     for (size_t i = 0; i < r->input.warning_count; i++) {
         struct slice warning = slice_of(r->input.warnings[i]);
         request_add_header(r, "Queen-Warning", warning);

@@ -203,6 +203,11 @@ describe('input that would be misread', () => {
         assert.match(answer.headers['queen-warning'], /traceId/);
     });
 
+    it('gets no warning that it was ignored', async () => {
+        const answer = await post('push', { items: [{ queue: unique(), payload: 1, transaction_id: 'a' }] });
+        assert.deepEqual([answer.status, answer.headers['queen-warning']], [400, undefined]);
+    });
+
     it('includes an unknown status only under strict handling', async () => {
         const ack = { ...(await leased()).ack, status: 'done' };
         for (const [path, body] of [
