@@ -59,8 +59,8 @@ struct ack_item {
     struct ack_group *group; /* NULL in a transaction */
 };
 
-/* The next three take an item that has its status. What they cannot use only gets a warning
- * (wire/input.h), because after a refusal the message would wait for its lease, and run again. */
+/* The next three take an item that has its status. They report what they cannot use to
+ * wire/input.h. */
 
 /* Whether the status allows a delay. */
 bool ack_item_takes_delay(const struct ack_item *item);

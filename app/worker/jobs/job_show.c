@@ -182,7 +182,7 @@ static void show_pending(struct job_call *call)
     admin_call_next(&call->admin, &pending_statement, pending_build, pending_render);
 }
 
-/* 0 = the call does not wait. A wrong value only gets a warning, like any unknown parameter. */
+/* 0 = the call does not wait. */
 static int64_t show_read_timeout(const struct settings *s)
 {
     struct err err;

@@ -7,8 +7,7 @@
 #include "worker/push/push_types.h"
 
 /* item: with its partition and its uniqueKey. *json becomes the flow as SQL takes it and the answer
- * echoes it, in the request's arena. A value that is no object is the sender's own field, so it
- * only gets a warning. Returns 0, or the HTTP status of the refusal. */
+ * echoes it, in the request's arena. Returns 0, or the HTTP status of the refusal. */
 [[nodiscard]] int flow_parse(struct request *r, struct json_value flow,
                              const struct push_item *item, struct slice *json, struct err *err);
 

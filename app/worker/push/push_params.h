@@ -27,8 +27,7 @@ enum push_origin {
                                   const struct uuid *default_partition, struct push_item *item,
                                   struct err *err);
 
-/* Takes the key from the member uniqueKey, or else from the header queen-unique-key. A wrong value
- * only gets a warning. */
+/* Takes the key from the member uniqueKey, or else from the header queen-unique-key. */
 void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
                    struct push_item *item);
 
