@@ -152,22 +152,6 @@ static void setting_suggest(struct arena *arena, struct json_value table, const 
                       setting_example(arena, entry), name);
 }
 
-/* The broker refuses an invalid value, or leaves it out with a warning. */
-static void settings_suggest(struct client *client, struct json_value table)
-{
-    static const char ignored[] = " was ignored: ";
-    if (client->status == 400)
-        setting_suggest(&client->arena, table,
-                        answer_text(&client->arena, client->answer, "error"));
-    struct json_object_iter warning;
-    json_object_object_foreachC(client->warnings, warning)
-    {
-        const char *reason = strstr(warning.key, ignored);
-        if (reason != NULL)
-            setting_suggest(&client->arena, table, reason + strlen(ignored));
-    }
-}
-
 /* Writes the arguments as a JSON object. */
 static bool settings_write(struct arena *arena, const struct options *options,
                            struct json_value table, struct buf *out)
@@ -236,8 +220,9 @@ static bool configure_set(struct client *client, const struct options *options,
     if (!done)
         client->exit_code = CTL_USAGE;
     done = done && queue_options_set(client, options, buf_slice(&wanted));
-    if (!done)
-        settings_suggest(client, table);
+    if (!done && client->status == 400)
+        setting_suggest(&client->arena, table,
+                        answer_text(&client->arena, client->answer, "error"));
     if (!exists && answer_is_true(client->answer, "configured"))
         terminal_note("Created the queue %s.", options->queue);
     if (done && options->value[OPT_JSON])

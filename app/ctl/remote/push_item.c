@@ -32,13 +32,6 @@ static bool item_keeps_id(const struct options *options, const struct shape *sha
            options->value[OPT_NEW_IDS] == NULL;
 }
 
-/* The broker ignores such a field, with a warning. */
-static bool item_has_foreign_flow(const struct shape *shape)
-{
-    return shape->kind == SHAPE_ITEM && answer_has(shape->value, "flow") &&
-           answer_get(shape->value, "flow").type != JSON_OBJECT;
-}
-
 /* The reason why the value cannot be pushed, or NULL. */
 static const char *item_fault(struct arena *arena, const struct options *options,
                               const struct shape *shape)
@@ -66,8 +59,6 @@ static const char *item_fault(struct arena *arena, const struct options *options
         !item_names_queue(shape, options->queue))
         return answer_format(arena, "the item is for the queue %.*s, not for %s",
                              SLICE_ARGS(shape->queue.raw), options->queue);
-    if (options->value[OPT_FLOW] != NULL && item_has_foreign_flow(shape))
-        return "with --flow, an item's own flow must be an object";
     return NULL;
 }
 

@@ -32,8 +32,7 @@ struct report *report_new(struct worker *w, struct request *r,
  * and answered. */
 [[nodiscard]] bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);
 
-/* Reads true or false into call.number[at]. Any other value is ignored with a warning, because
- * released versions ignored the parameter. */
+/* Reads true or false into call.number[at]. Any other value refuses the request. */
 void report_flag(struct report *report, const char *name, bool dflt, size_t at);
 
 /* Reads search and sort into call.text[first] and [first + 1], and limit, offset and count into

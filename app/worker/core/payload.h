@@ -9,7 +9,7 @@
 #include "worker/core/worker.h"
 
 /* Reads a message's traceId and headers members, and takes the producer from the request's token.
- * What is invalid is left out with a warning. The attributes live as long as the request. */
+ * An invalid header refuses the request. The attributes live as long as the request. */
 struct attributes payload_read_attributes(struct request *r, struct json_value trace_id,
                                           struct json_value headers);
 

@@ -3,8 +3,7 @@
 --
 -- Algorithm:  an attribute that keeps its value is not checked again, so a caller without access to
 --             the dead-letter queue can change the others.
--- Raises:     SQLSTATE 22023, with a text that starts with the option's name, and the constraint
---             access or value
+-- Raises:     SQLSTATE 22023, with a text that starts with the option's name
 -- Locks:      none
 create or replace function queen.sqs_option_changed_v1()
 returns trigger
@@ -49,17 +48,7 @@ begin
     return new;
 exception when data_exception then
     raise exception 'sqs of queue "%": %', left(queen.name_plain_v1(new.name), 48), sqlerrm
-        using errcode = '22023',
-        constraint = case
-            -- So long a policy could hold the stored name of another tenant's queue.
-            when sqlstate = '22Q04' or (v_name = 'RedrivePolicy' and octet_length(v_value) > 512)
-                then 'access'
-            -- configure must not leave out a protection with only a warning.
-            when new.sqs -> 'attributes'
-                ?| '{Policy,RedriveAllowPolicy,KmsMasterKeyId,SqsManagedSseEnabled}'
-                then 'access'
-            else 'value'
-        end;
+        using errcode = '22023';
 end
 $$;
 

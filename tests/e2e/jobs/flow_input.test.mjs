@@ -39,5 +39,5 @@ it('queenctl push takes --strict, and passes on a flow that is no object', async
     await finish(c, ['push', queue, '--flow', unique(), '--after', 'ended', '--strict', '--id-prefix', 'j'], { input: '1' });
     assert.match((await finish(c, ['jobs', 'show', queue, 'j1'])).out, /after ended$/m);
     assert.match((await finish(c, ['push', queue, '--items'], { input, code: 1 })).err, /flow must be an object/);
-    assert.match((await finish(c, ['push', queue, '--items', '--flow', 'k'], { input, code: 1 })).err, /own flow must be an object/);
+    assert.match((await finish(c, ['push', queue, '--items', '--flow', 'k'], { input, code: 1 })).err, /flow must be an object/);
 });
