@@ -401,6 +401,7 @@ create table queen.log_consumers (
     consumption consumption,                         -- the last ack, where released_at does not tell it
     retry_offset bigint,                             -- of the last message that was nacked in order in a job queue
     retry_hash bytea,                                -- of its transaction id
+    single_offsets int8range,                        -- these are delivered singly (transaction_isolate_v1)
     primary key (partition_id, consumer_group, generation)
 );
 

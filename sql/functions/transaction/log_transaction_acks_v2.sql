@@ -7,7 +7,8 @@
 --                 ack
 -- Returns:    per cursor, in order:
 --             {"queue","released":bool,"dlq":[hex][,"redelivered":[hex]][,"warning"][,"misplaced"]}
--- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex]} as DETAIL: a refused ack;
+-- Raises:     QT002 "<text>" with {"ack":place from 0[,"hash":hex][,"redelivered":true]} as
+--             DETAIL: a refused ack;
 --             QT003 with [{"ack","off","hash"}] as DETAIL: dead letters without a snapshot;
 --             QT006 with the gaps of log_ack_by_hash_v1 as DETAIL
 -- Algorithm:  it locks all cursors; then resolves the lease of each.

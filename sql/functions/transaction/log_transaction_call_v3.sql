@@ -386,6 +386,10 @@ begin
             from unnest(p_acks.partition_ids, p_acks.groups, p_acks.workers)
                 as ack (id, consumer_group, worker)
             where ack.worker <> '' or p_acks.leases <> '{}';
+            perform queen.transaction_isolate_v1(
+                queen.scope_partition_v1(p_acks.partition_ids[place]), p_acks.groups[place])
+            from (select (detail::jsonb -> 'ack')::int + 1) as refused (place)
+            where detail::jsonb ? 'redelivered';
         end if;
         -- Record the refusal of a retry, unless another try will follow.
         if p_retry and state not in ('QT003', 'QT006') then

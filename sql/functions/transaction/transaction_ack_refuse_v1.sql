@@ -27,6 +27,10 @@ begin
             else 'invalid or expired lease'
         end
         using errcode = 'QT002',
-        detail = jsonb_strip_nulls(jsonb_build_object('ack', p_place - 1, 'hash', p_hash))::text;
+        detail = jsonb_strip_nulls(
+            jsonb_build_object(
+                'ack', p_place - 1,
+                'hash', p_hash,
+                'redelivered', nullif(p_outcome = 'redelivered', false)))::text;
 end
 $$;

@@ -9,8 +9,8 @@
 --             behind_retry: its lease is that of a retry; room: the reason of group_room_v1.
 --             The others leave those to why_rows_v1. head: its first pending offset;
 --             attempts: deliveries of the head; expiries: its expired leases, counted as the next
---             claim will; isolating: maxDeliveries delivers it alone; singly: that does, or a
---             nack that fitted several messages; expiries_since_late_ack: see log_late_ack_v1;
+--             claim will; isolating: maxDeliveries delivers it alone; singly: that does, or
+--             transaction_isolate_v1; expiries_since_late_ack: see log_late_ack_v1;
 --             lease_id, batch_end: of the last lease, unless an ack ended it;
 --             ready_at: since when anything can be claimed. From reason on, the columns are those
 --             of claim_hold_v1, and of group_room_v1 where nothing else holds the cursor.
@@ -126,7 +126,8 @@ as $$
            queen.lease_is_retry_v1(backlog.cursor) as behind_retry,
            rooms.reason as room,
            backlog.slow as slow_rows,
-           (next_claim.expiries).single_upto is not null as singly
+           (next_claim.expiries).single_upto is not null
+           or ((backlog.cursor).single_offsets @> backlog.head) is true as singly
     from queen.queues
     cross join lateral (
         select active.id

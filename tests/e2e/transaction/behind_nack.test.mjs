@@ -1,6 +1,7 @@
 // A transaction never commits the result of a message that is delivered again.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { ackOf } from '../../lib/jobs.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 
@@ -61,6 +62,27 @@ describe('acks behind a nack in one transaction', { concurrency: 4 }, () => {
             await c.queen.nothing(out);
             assert.equal(await deadIn(queue), '');
             await batch.complete();
+        });
+    }
+
+    for (const options of [{}, { retryScope: 'message' }]) {
+        it(`lets a consumer finish that never stops at a failure, with ${JSON.stringify(options)}`, async () => {
+            const queue = unique(), out = unique();
+            await c.queen.configure(queue, { retryDelay: 0, retryLimit: 1, ...options });
+            await c.queen.push(queue, IDS);
+            const fails = ({ transactionId }) => 'bc'.includes(transactionId);
+            const stepOf = (message) => [
+                { type: 'ack', ...ackOf(message, fails(message) ? 'failed' : 'completed') },
+                ...fails(message) ? [] : [{ ...resultIn(out), transactionId: message.transactionId }],
+            ];
+            for (const ids of ['abcd', 'a', 'b', 'b', 'c', 'c', 'd']) {
+                const { messages } = await c.queen.take(queue, [...ids]);
+                if (!(await transact(messages.flatMap(stepOf))).success) await expireLeases(c.instance, queue);
+            }
+            assert.equal(await deadIn(queue), 'bc');
+            await c.queen.take(out, ['a', 'd']);
+            await c.queen.push(queue, ['e', 'f']);
+            await c.queen.take(queue, ['e', 'f']);
         });
     }
 

@@ -20,6 +20,7 @@ export class Cursor {
     expiries = NO_EXPIRIES;
     expired = []; // the batches whose leases have expired
     passed = []; // [{lease, id, offset, until, taken}]: messages that an ack completed without naming them
+    isolated = null; // {from, end}: messages that come singly, because a transaction completed one behind a retry
     lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
 
@@ -88,7 +89,8 @@ export class Cursor {
         const singly = from < this.expiries.singlyUntil;
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
         const isJobRetry = this.isOfJobQueue && this.failures.count > 0 && this.failures.offset === from;
-        const wanted = this.log.messages.slice(from, from + (singly || isJobRetry ? 1 : size));
+        const isIsolated = this.isolated?.from <= from && from < this.isolated?.end;
+        const wanted = this.log.messages.slice(from, from + (singly || isJobRetry || isIsolated ? 1 : size));
         const messages = wanted.slice(0, this.flow.room);
         if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
         const repeat = autoAck ? -1 : messages.findIndex(({ id, offset }) => this.log.copies(id, from, offset).length > 0);
@@ -122,6 +124,10 @@ export class Cursor {
         }
         this.expiries = { head, count, alone, singlyUntil };
         return alone >= maxDeliveries;
+    }
+
+    isolateBatch() {
+        if (this.batch?.end > this.next) this.isolated = { from: this.next, end: this.batch.end };
     }
 
     setExpiry(expiresAt) {

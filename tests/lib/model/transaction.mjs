@@ -3,6 +3,8 @@ import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { ack, Unspecified } from './ack.mjs';
 import { means } from './resolve.mjs';
 
+const COMES_AGAIN = 'result of a message that comes again';
+
 const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
 export const committedText = (results) => (results.some(({ redelivers }) => redelivers) ? 'committed, with a redelivery' : 'committed');
@@ -22,6 +24,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks, results);
     if (refusal) {
         undo();
+        if (refusal === COMES_AGAIN) results.find(({ redelivers }) => redelivers).cursor.isolateBatch();
         queue.saw(`transaction: ${refusal}`);
         return 'ack_rejected';
     }
@@ -109,13 +112,13 @@ function applyAcks(queue, named, sent, onlyAcks, allResults) {
         const repeats = lease && lease !== cursor.liveLease;
         if (repeats) queue.saw('transaction: repeat that only acks');
         const results = ack(cursor, lease, marks, { inTransaction: true });
-        allResults.push(...results);
+        allResults.push(...results.map((result) => ({ ...result, cursor })));
         if (results.some(({ error }) => error === ERROR_UNRESOLVABLE)) return 'unresolvable id';
         if (results.some(({ error }) => error === ERROR_LEASE)) return 'other acks under a released lease';
         const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);
         if ((lease || doubted) && results.some(({ success, noop }) => !success || (noop && (repeats || !onlyAcks)))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
-        if (!onlyAcks && results.some(({ redelivers }) => redelivers)) return 'result of a message that comes again';
+        if (!onlyAcks && results.some(({ redelivers }) => redelivers)) return COMES_AGAIN;
     }
     return null;
 }
