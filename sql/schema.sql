@@ -1288,7 +1288,8 @@ create table queen.metrics_last (
     instance text not null,
     counters jsonb not null,
     taken_at timestamptz not null,
-    queue_defaults jsonb,  -- its QUEEN_DEFAULT_* settings; NULL = it has stopped, or a release before 0.6.0 wrote the row
+    queue_defaults jsonb,     -- its QUEEN_DEFAULT_* settings; NULL = it has stopped, or a release before 0.6.0 wrote the row
+    answered_at timestamptz,  -- when it last showed another host that it runs (host_has_peers_v1)
     primary key (host, instance)
 );
 

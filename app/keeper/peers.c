@@ -21,16 +21,19 @@ struct peers {
     struct keeper *keeper;
     const struct metrics *metrics;
     struct pg_periodic periodic;
+    uint64_t started_ms;
     uint64_t doubted_ms; /* when a look last found a peer, or failed */
     bool cannot_note;    /* that was logged */
 };
 
-PG_STATEMENT(look_statement, "host_has_peers", "select queen.host_has_peers_v1($1, $2)", PG_TEXT,
-             PG_TEXT);
+PG_STATEMENT(look_statement, "host_has_peers", "select queen.host_has_peers_v1($1, $2, $3)",
+             PG_TEXT, PG_TEXT, PG_INT8);
 
 static void look_build(struct pg_job *job, struct pg_params *params)
 {
-    metrics_bind_host(TABLE_OWNER(job, struct peers, periodic.job)->metrics, params);
+    const struct peers *peers = TABLE_OWNER(job, struct peers, periodic.job);
+    metrics_bind_host(peers->metrics, params);
+    pg_param_int8(params, (int64_t)(loop_now_ms(peers->keeper->loop) - peers->started_ms));
 }
 
 static void peers_note(struct peers *peers, bool has_peers)
@@ -70,7 +73,7 @@ struct peers *peers_new(struct keeper *keeper, const struct metrics *metrics)
     struct peers *peers = mem_zalloc(sizeof *peers);
     peers->keeper = keeper;
     peers->metrics = metrics;
-    peers->doubted_ms = loop_now_ms(keeper->loop);
+    peers->started_ms = peers->doubted_ms = loop_now_ms(keeper->loop);
     peers->periodic = (struct pg_periodic){.first = &step, .component = "spool"};
     pg_periodic_start(&peers->periodic, keeper->loop, keeper->lane);
     return peers;

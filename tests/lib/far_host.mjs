@@ -8,8 +8,9 @@ import { Queen, until } from './queen.mjs';
 /* The options of a request that a balancer found no other host for. A host with peers spools only such an ordered push. */
 export const AS_LAST_RESORT = { headers: { 'Queen-Balancer': 'last' } };
 
+export const peersFile = (instance) => path.join(instance.runDir, 'spool', 'has-peers');
 /* Whether the instance has noted that other hosts share its database. */
-export const hasPeers = (instance) => fs.existsSync(path.join(instance.runDir, 'spool', 'has-peers'));
+export const hasPeers = (instance) => fs.existsSync(peersFile(instance));
 
 /* Another host on the database of `near` (of useQueen()), with settings of its own: its instance, a
  * client of it, and the relay through which it reaches PostgreSQL. */

@@ -1,8 +1,10 @@
 // A host that has peers keeps ordered pushes out of its spool, because a push through a peer would overtake them.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { describe, it } from 'node:test';
-import { AS_LAST_RESORT, hasPeers, useFarHost } from '../../lib/far_host.mjs';
+import { AS_LAST_RESORT, hasPeers, peersFile, useFarHost } from '../../lib/far_host.mjs';
 import { NamedTimers, PEER_GRACE } from '../../lib/internals/named_timers.mjs';
+import { addKilledPredecessor } from '../../lib/internals/series.mjs';
 import { jobQueue } from '../../lib/jobs.mjs';
 import { duringOutage } from '../../lib/outage.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
@@ -34,7 +36,7 @@ describe('a host with a peer', () => {
         });
         await until(async () => await push([{ queue: ledger, transactionId: 'end' }]) === 'queued', 'the spool is stored');
         await near.queen.take(ledger, ['deposit', 'withdraw', 'last', 'end']);
-        await near.queen.take(jobs, ['job'], { batch: 10, partitions: 10, waitMs: 20000 });
+        await near.queen.take(jobs, ['job'], { batch: 10, partitions: 10, wait: true, timeout: 20000 });
         await near.queen.nothing(jobs);
     });
 
@@ -51,5 +53,14 @@ describe('a host with a peer', () => {
         assert.ok(hasPeers(near.instance));
         t.after(timers.skip(PEER_GRACE));
         await until(() => !hasPeers(near.instance), 'the peer no longer counts');
+    });
+
+    it('does not take a host for a peer that was killed before its start', async (t) => {
+        await addKilledPredecessor(near.instance);
+        t.after(timers.skip(PEER_GRACE));
+        for (let i = 0; i < 2; i++) { // the first look may have begun earlier
+            fs.writeFileSync(peersFile(near.instance), '');
+            await until(() => !hasPeers(near.instance), 'the host finds no peer');
+        }
     });
 });

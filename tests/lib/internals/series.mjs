@@ -15,6 +15,9 @@ export const ageBacklog = (instance, interval) =>
     instance.psql(`update queen.backlog_minutes set ${earlier(interval, 'minute')}; update queen.backlog_changes set ${earlier(interval, 'minute')}`);
 
 export const hasRolledUp = async (instance) => await instance.psql('select count(*) from queen.metrics_last') === '1';
+/* The last report of a host with another name, from just before this instance and its own PostgreSQL started. */
+export const addKilledPredecessor = (instance) => instance.psql(`insert into queen.metrics_last (host, instance, counters, taken_at, queue_defaults)
+    values ('killed', '/run', '{}', pg_postmaster_start_time(), '{}')`);
 export const purgeSeries = (instance, days) => instance.psql(`select queen.metrics_purge_v1(${days}, 100)`);
 
 /* As a worker reports its waiting polls. The queues' stored names and the counts are aligned. */

@@ -1,0 +1,3 @@
+-- commits with the functions
+-- schema.sql describes it.
+alter table queen.metrics_last add column answered_at timestamptz;
