@@ -7,6 +7,7 @@ import { blocked, hold } from '../../lib/hold.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { READ_OUTBOX, ageOutboxSql, outboxIsEmpty } from '../../lib/internals/outbox.mjs';
+import { ackOf } from '../../lib/jobs.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const WAIT = { waitMs: 20000 };
@@ -117,6 +118,17 @@ describe('push from SQL', () => {
         const answer = await c.queen.pop(queue, {}, { headers: { 'x-queen-tenant': tenant } });
         assert.equal(answer.json.messages[0].data, 7);
         await c.queen.nothing(queue);
+    });
+
+    it("push_as postpones a tenant's delayed message that a consumer holds, again and again", async () => {
+        const [queue, tenant] = [unique(), randomUUID()], asTenant = { headers: { 'x-queen-tenant': tenant } };
+        let held;
+        for (const round of [1, 2, 3]) {
+            await c.instance.psql(`select queen.push_as('${tenant}', '${queue}', 'p', '${round}', 'x', delay_seconds => 0.2)`);
+            if (held) await c.queen.post('/api/v1/ack', ackOf(held, 'completed'), asTenant);
+            [held] = (await c.queen.pop(queue, { wait: true, timeout: 20000 }, asTenant)).json.messages;
+            assert.equal(held.data, round);
+        }
     });
 
     it('refuses bad arguments and roles without the grant', async () => {
