@@ -73,12 +73,11 @@ describe("the states of a group's partitions", () => {
         assert.equal(await stateOf(queue), 'caught_up 0');
     });
 
-    it('show the single deliveries after a nack that fitted several messages', async () => {
-        const queue = await orderedQueue({ dedupWindowSeconds: 0, retryDelay: 0 }, ['a']);
-        await c.queen.push(queue, ['a'], 'p');
-        const { messages } = (await c.queen.popPartition(queue, 'p', { ...GROUP, batch: 2 })).json;
-        await c.queen.ack(ackOf(messages[0], 'failed'));
-        assert.match(await stateOf(queue), /^retrying .*singly/);
+    it('show the single deliveries after a transaction that went past a failure', async () => {
+        const queue = await orderedQueue({}, ['a', 'b']), { messages: [a, b] } = await lease(queue, 2);
+        const acks = [ackOf(a, 'failed'), ackOf(b, 'completed')].map((ack) => ({ type: 'ack', ...ack, consumerGroup: 'billing' }));
+        await c.queen.post('/api/v1/transaction', { operations: [...acks, { type: 'push', queue: unique(), payload: 1 }] });
+        assert.match(await stateOf(queue), / singly /);
     });
 
     it('name the option or pause that holds a partition', async () => {
