@@ -8,8 +8,8 @@
 --             and schedules, only the caller's that are due first count; one that failed is due
 --             again within a minute. Failing jobs are a finding of their own, because a group whose
 --             jobs are all dead has nothing pending.
--- Tables:     queues, log_dlq, log_timers, schedules, those of why_cursors_v2, job_outcomes_v1,
---             queue_load_v1, maintenance_get_v1, queue_unread_v1, group_losses_v1,
+-- Tables:     queues, queue_sources, log_dlq, log_timers, schedules, those of why_cursors_v2,
+--             job_outcomes_v1, queue_load_v1, maintenance_get_v1, queue_unread_v1, group_losses_v1,
 --             why_no_worker_v1, host_defaults_differing_v1, flows_blocked_v1,
 --             why_readers_stuck_v1 and schedules_blocked_v1 (read)
 -- Locks:      none
@@ -109,7 +109,7 @@ begin
         stuck as materialized (
             select queue.name, held.*
             from own_queues as queue, queen.why_readers_stuck_v1(queue) as held
-            where queue.reads_from is not null
+            where queue.id in (select link.reader_id from queen.queue_sources link)
         ),
         -- 4. Collect the findings.
         findings (state, queue, consumer_group, count, since) as materialized (

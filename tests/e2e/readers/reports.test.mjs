@@ -105,7 +105,9 @@ describe('the reports on reading queues', () => {
         const found = await behind(source, reader, 'full');
         assert.match(found.explanation, /is 2 messages behind .* maxSize/);
         await assertStuck(source, reader, 'full');
-        await c.queen.configure(reader, { maxSize: 10 });
+        await c.queen.configure(reader, { from: null }); // it still has to read the backlog
+        await assertStuck(source, reader, 'full');
+        await c.queen.configure(reader, { from: source, maxSize: 10 });
         await caughtUp(c.queen, source, reader);
         assert.equal(await finding(reader, 'reader_behind'), undefined);
         assert.deepEqual(await attention(source), []);
