@@ -105,7 +105,7 @@ export const editMaxSize = (queue) => editOptions(queue, {
 /** @param {string} queue */
 export const editSources = (queue) => editOptions(queue, {
     title: 'Sources',
-    purpose: 'A change applies to the messages that have not been read yet. Without a source, the queue keeps what has arrived.',
+    purpose: 'A change applies to the messages that a source stores afterwards. Without a source, the queue keeps what has arrived.',
     names: ['from', 'where', 'partitionBy', 'start', 'dedupBy'],
 });
 
