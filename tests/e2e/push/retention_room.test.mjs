@@ -9,20 +9,29 @@ import { useSqs } from '../../lib/sqs.mjs';
 const LIMIT = { retentionEnabled: true, retentionBytes: 10000 };
 const noise = (bytes) => randomBytes(bytes * 3 / 4).toString('base64');
 
+const c = useSqs({ workers: 1 });
+const post = (path, body) => c.queen.post(path.startsWith('/') ? path : `/api/v1/${path}`, body);
+const page = async (queue, partition) => (await post('fetch', { entries: [{ queue, partition, last: 1000 }] })).json.entries[0];
+const arrive = (queue, partition, count) => until(async () => (await page(queue, partition)).highWatermark === count, `${count} messages arrive`);
+const itemsOf = (queue, payloads, more) => payloads.map((payload) => ({ queue, partition: 'large', payload, ...more }));
+
+/* A queue with one message in the partition "small". */
+async function limitedQueue(options = {}) {
+    const queue = unique();
+    await c.queen.configure(queue, { ...LIMIT, ...options });
+    await c.queen.push(queue, ['a'], 'small');
+    return queue;
+}
+
+async function assertKeepsNewest(store) {
+    const queue = await store(Array.from({ length: 18 }, () => noise(1000)));
+    await arrive(queue, 'large', 18);
+    await enforceSizes(c.instance);
+    const { records } = await page(queue, 'large');
+    assert.ok(records.length >= 8 && records.length <= 13, `${records.length} messages are left`);
+}
+
 describe('a push to a queue with retentionBytes', { concurrency: true }, () => {
-    const c = useSqs({ workers: 1 });
-    const post = (path, body) => c.queen.post(path.startsWith('/') ? path : `/api/v1/${path}`, body);
-    const page = async (queue, partition) => (await post('fetch', { entries: [{ queue, partition, last: 1000 }] })).json.entries[0];
-    const arrive = (queue, partition, count) => until(async () => (await page(queue, partition)).highWatermark === count, `${count} messages arrive`);
-
-    /* A queue with one message in the partition "small". */
-    async function limitedQueue(options = {}) {
-        const queue = unique();
-        await c.queen.configure(queue, { ...LIMIT, ...options });
-        await c.queen.push(queue, ['a'], 'small');
-        return queue;
-    }
-
     it('gets 413 for a message that can never fit, and stores nothing', async () => {
         const queue = await limitedQueue();
         const large = { queue, partition: 'large', payload: noise(20000) };
@@ -47,6 +56,13 @@ describe('a push to a queue with retentionBytes', { concurrency: true }, () => {
         assert.equal((await post('push', { items })).status, 201);
     });
 
+    it('gets 413 for a schedule whose message can never fit', async () => {
+        const path = `/api/v1/schedules/${await limitedQueue()}/k`;
+        const { status, json, text } = await c.queen.request('PUT', path, { body: JSON.stringify({ everySeconds: 60, payload: noise(20000) }) });
+        assert.deepEqual([status, json.code], [413, 'message_too_large'], text);
+        assert.equal((await c.queen.get(path)).status, 404);
+    });
+
     for (const suffix of ['', '.fifo']) it(`fails only that entry of an SQS batch${suffix && ' for a FIFO queue'}`, async () => {
         const QueueName = unique() + suffix;
         const Attributes = suffix ? { FifoQueue: 'true', ContentBasedDeduplication: 'true' } : {};
@@ -67,7 +83,6 @@ describe('a push to a queue with retentionBytes', { concurrency: true }, () => {
     });
 
     /* Each way stores the payloads together in the partition "large" of a new limited queue, and returns that queue. */
-    const itemsOf = (queue, payloads, more) => payloads.map((payload) => ({ queue, partition: 'large', payload, ...more }));
     const ways = {
         async 'a push'(payloads) {
             const queue = await limitedQueue();
@@ -94,13 +109,7 @@ describe('a push to a queue with retentionBytes', { concurrency: true }, () => {
             return queue;
         },
     };
-    for (const [name, store] of Object.entries(ways)) it(`keeps the newest messages of a batch that is too large, from ${name}`, async () => {
-        const queue = await store(Array.from({ length: 18 }, () => noise(1000)));
-        await arrive(queue, 'large', 18);
-        await enforceSizes(c.instance);
-        const { records } = await page(queue, 'large');
-        assert.ok(records.length >= 8 && records.length <= 13, `${records.length} messages are left`);
-    });
+    for (const [name, store] of Object.entries(ways)) it(`keeps the newest messages of a batch that is too large, from ${name}`, () => assertKeepsNewest(store));
 
     it('loses only the message that can never fit, where it cannot be refused', async () => {
         const queue = await ways['a reading queue']([noise(20000), 'after']);
@@ -119,4 +128,16 @@ describe('a push to a queue with retentionBytes', { concurrency: true }, () => {
         await enforceSizes(c.instance);
         assert.deepEqual([(await page(flooded, 'small')).records.length, (await page(flooded, 'large')).records.length], [1, 0]);
     });
+});
+
+// Maintenance holds for the whole broker, so this runs after the others.
+describe('the spool of a queue with retentionBytes', () => {
+    it('keeps the newest messages of a batch that is too large', () => assertKeepsNewest(async (payloads) => {
+        const queue = await limitedQueue();
+        await post('system/maintenance', { enabled: true });
+        assert.equal((await post('push', { items: itemsOf(queue, [noise(20000)]) })).status, 413);
+        assert.equal((await post('push', { items: itemsOf(queue, payloads) })).json[0].status, 'buffered');
+        await post('system/maintenance', { enabled: false });
+        return queue;
+    }));
 });
