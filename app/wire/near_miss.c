@@ -18,6 +18,7 @@ static const char *const synonyms[][4] = {
     {"batch", "batchsize"},
     {"where", "filter", "filters"},
     {"expect", "expected"},
+    {"timeout", "waitms"},
     {"lease", "leasetime", "seconds"},
 };
 
@@ -45,13 +46,13 @@ static struct slice without_unit(struct slice name)
 
 static struct slice meaning_of(struct slice name)
 {
-    name = without_unit(name);
+    struct slice bare = without_unit(name);
     for (size_t row = 0; row < sizeof synonyms / sizeof *synonyms; row++)
         for (size_t i = 1; i < sizeof *synonyms / sizeof **synonyms && synonyms[row][i] != NULL;
              i++)
-            if (slice_is(name, synonyms[row][i]))
+            if (slice_is(name, synonyms[row][i]) || slice_is(bare, synonyms[row][i]))
                 return slice_of(synonyms[row][0]);
-    return name;
+    return bare;
 }
 
 static bool is_typo(struct slice sent, struct slice known)

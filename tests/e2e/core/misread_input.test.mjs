@@ -72,6 +72,7 @@ function refusals({ queue, ack }) {
         pop: [
             [/group.*consumerGroup/, `${pop}&group=audit`], [/consumergroup.*consumerGroup/, `${pop}&consumergroup=audit`],
             [/partition.*path/, `${pop}&partition=p`], [/queue.*path/, 'GET pop?namespace=n&queue=other'], [/timeoutMs.*timeout/, `${pop}&timeoutMs=5`],
+            [/waitMs.*send timeout/, `${pop}&waitMs=5`],
             [/latest.*all or new/, `${pop}&consumerGroup=audit&subscriptionMode=latest`], [/subscriptionFrom/, `${pop}&consumerGroup=g&subscriptionFrom=soon`],
             [/commitOnDelivery/, `${pop}&commitOnDelivery=yes`], [/batch.*several/, `${pop}&batch=1&batch=2`], [/filter.*reading queue/, `${pop}&filter=x`],
             [/consumerGroup/, pop, { consumerGroup: 'audit' }], [/where/, pop, { where: WHERE }],
