@@ -2228,7 +2228,7 @@ paths:
         - $ref: '#/components/parameters/queue'
         - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64}}
         - $ref: '#/components/parameters/search'
-        - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some.', schema: {type: string, enum: [trouble]}}
         - {name: runningOffset, in: query, description: How many entries of running to skip., schema: {type: integer, format: int64, default: 0}}
         - {name: errorsOffset, in: query, description: How many entries of errors to skip., schema: {type: integer, format: int64, default: 0}}
         - {name: queuesOffset, in: query, description: How many entries of queues to skip., schema: {type: integer, format: int64, default: 0}}
@@ -3351,7 +3351,7 @@ paths:
       tags: [Messages and dead letters]
       x-access: read
       parameters:
-        - {name: groupBy, in: query, description: 'reason, or cause to ignore ids and numbers.', schema: {type: string, default: reason, pattern: '^[^\x00]*$', maxLength: 512}}
+        - {name: groupBy, in: query, description: 'reason, or cause to ignore ids and numbers.', schema: {type: string, enum: [reason, cause], default: reason}}
         - $ref: '#/components/parameters/queue'
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'

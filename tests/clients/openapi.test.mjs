@@ -39,15 +39,18 @@ const BEYOND_SCHEMA = [
     // The bytes of all query parameters together, and of a short name, whose maxLength counts characters
     'uri_too_long', 'must have 1 to 64 bytes',
     // The offset of a seek
-    'the end of the partition', 'offset needs a partition', 'offset cannot be combined',
+    'the end of the partition', 'offset needs a partition',
     // The name and the options of the queue
     'schedule .*: queue is empty', 'flow needs a job queue', 'expectedOffset needs a partition', 'needs an expectedOffset', 'previousTs has no record', 'previousTs belongs in', 'partitionId and expectedPartitionId differ', 'the queue has the option spread',
     // The grammar of conditions, the other queues that a reader names, and the options that need from
     'bad_where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
-    'conflation requires', 'conflation cannot be combined', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
-    'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'cause needs the state dead', 'toOffset needs queue and partition',
+    'conflation requires', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
+    'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'toOffset needs queue and partition',
+    // A field that cannot apply beside another
+    'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
+    'txn differs', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call

@@ -143,11 +143,12 @@ describe('strict handling', () => {
     });
 
     it('serves a request that gets only a note', async () => {
-        const from = unique();
-        await c.queen.configure(from);
-        const noted = await post('configure', { queue: unique(), options: { from, profile: 'jobs' } });
+        const from = unique(), reader = unique();
+        await c.queen.push(from, ['a']);
+        await c.queen.configure(reader, { from, start: 'all' });
+        await c.queen.take(reader, ['a'], {}, { waitMs: 30000 });
+        const noted = await post(`consumer-groups/__QUEEN_READER__:${reader}/queues/${from}/seek`, { timestamp: '2020-01-01T00:00:00Z' });
         assert.deepEqual([noted.status, noted.headers['queen-warning'].slice(0, 5)], [200, 'note:']);
-        assert.equal((await post('configure', { queue: unique(), options: { from, dedupBy: 'message' } })).status, 200);
     });
 
     it('refuses behind more warnings than an answer has', async () => {

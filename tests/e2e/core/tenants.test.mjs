@@ -120,12 +120,6 @@ describe('tenants', () => {
         }
     });
 
-    it('counts a group as registered only in its own tenant', async () => {
-        const target = '/api/v1/pop?namespace=shop&consumerGroup=g&subscriptionFrom=never';
-        assert.equal((await (await populate(tenant())).send('GET', target)).status, 204);
-        assertError(await tenant().send('GET', target), 400, /subscriptionFrom/);
-    });
-
     it("applies a transaction's keys and fires its timers in its tenant", async () => {
         for (const mark of ['a', 'b']) {
             const w = { ...tenant(), queue: 'fired', mark };

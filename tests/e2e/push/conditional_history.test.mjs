@@ -84,6 +84,16 @@ describe('an append with previousTs', () => {
         });
     });
 
+    it('guards a link', async () => {
+        const { queue, partition, expectedOffset, partitionId, previousTs } = await nextItem();
+        const from = { queue: (await nextItem()).queue, partition, offset: 0, transactionId: 'a' };
+        await c.queen.configure(queue, { dedupWindowSeconds: 0 });
+        const link = (more) => post('transaction', { operations: [{ type: 'link', queue, partition, from, expectedOffset, partitionId, ...more }] });
+        assert.equal((await link({ previousTs: LOST_TS })).json.code, 'history_changed');
+        const [{ ts }] = (await link({ previousTs })).json.results;
+        assert.deepEqual([await logOf(queue), ts], ['aba', (await page(queue)).records.at(-1).ts]);
+    });
+
     it('answers the repeat of a winner with the same values, with and without a dedup window', async () => {
         for (const dedupWindowSeconds of [3600, 0]) {
             const item = await nextItem();
@@ -95,8 +105,8 @@ describe('an append with previousTs', () => {
         }
     });
 
-    it('is obeyed beside the items', async () => {
+    it('is refused beside the items', async () => {
         const item = await nextItem();
-        assert.equal((await post('push', { items: [{ ...item, previousTs: undefined }], previousTs: LOST_TS })).json.code, 'history_changed');
+        assert.equal((await post('push', { items: [{ ...item, previousTs: undefined }], previousTs: LOST_TS })).json.code, 'unusable_input');
     });
 });
