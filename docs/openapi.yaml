@@ -60,7 +60,7 @@ info:
 
     A near miss of a name that the route reads, a known field that cannot apply and an unusable value get 400, and change nothing (api.md).
     A name is a near miss if it differs only in letter case, `_` and `-`, in a unit of time, or in one letter after the first of five or more, or is a usual other name such as `group`.
-    Such a name, or a misplaced one, only gets a warning if its value is empty or repeats the one that is read. So do the other fields of a delivered message that is acked or forwarded whole.
+    Such a name, or a misplaced one, only gets a warning if its value is empty or repeats the one that is read in the same object, the query or the top of the body. So do the other fields of a delivered message that is acked or forwarded whole.
 
     | A warning for | Example |
     |---|---|

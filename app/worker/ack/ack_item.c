@@ -8,19 +8,12 @@
 static constexpr int DELAY_MAX_SECONDS = 3650 * 86400;
 static constexpr int RESULT_MAX_BYTES = 64 << 10;
 
-bool ack_item_takes_delay(const struct ack_item *item)
-{
-    if (item->status == ACK_FAILED || item->status == ACK_RETRY)
-        return true;
-    input_refuse("delaySeconds needs the status failed or retry");
-    return false;
-}
-
 void ack_item_set_delay(struct ack_item *item, double seconds)
 {
-    if (!ack_item_takes_delay(item))
-        return;
-    if (seconds < 0) {
+    if (item->status != ACK_FAILED && item->status != ACK_RETRY) {
+        if (seconds != 0)
+            input_refuse("delaySeconds needs the status failed or retry");
+    } else if (seconds < 0) {
         input_warn("delaySeconds was raised to the minimum, 0");
         item->delay_ms = 0;
     } else if (seconds > DELAY_MAX_SECONDS) {

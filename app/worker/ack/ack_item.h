@@ -59,11 +59,9 @@ struct ack_item {
     struct ack_group *group; /* NULL in a transaction */
 };
 
-/* The next three take an item that has its status. They report what they cannot use to
+/* The next two take an item that has its status. They report what they cannot use to
  * wire/input.h. */
 
-/* Whether the status allows a delay. */
-bool ack_item_takes_delay(const struct ack_item *item);
 /* Sets the time until a nacked message is delivered again. */
 void ack_item_set_delay(struct ack_item *item, double seconds);
 /* Sets the result of a completed job, and encrypts it if the host has a key. json must be valid. */

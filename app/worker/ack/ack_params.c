@@ -27,7 +27,7 @@ void ack_delay_read(struct json_value v, struct arena *arena, struct ack_item *i
     struct err err;
     double seconds = 0;
     item->delay_ms = -1;
-    if (!json_present(v) || !ack_item_takes_delay(item))
+    if (!json_present(v))
         return;
     if (json_field_number(v, "delaySeconds", arena, &seconds, &err))
         ack_item_set_delay(item, seconds);

@@ -204,6 +204,12 @@ describe('input that would be misread', () => {
         assert.match(answer.headers['queen-warning'], /traceId/);
     });
 
+    it('is not a delay of 0 in an ack of completed', async () => {
+        const { message: { transactionId, partitionId, leaseId, consumerGroup } } = await leased();
+        const answer = await send('POST', 'ack', { transactionId, partitionId, leaseId, consumerGroup, status: 'completed', delaySeconds: 0 });
+        assert.equal(answer.json[0]?.success, true, answer.text);
+    });
+
     it('gets no warning that it was ignored', async () => {
         const answer = await post('push', { items: [{ queue: unique(), payload: 1, transaction_id: 'a' }] });
         assert.deepEqual([answer.status, answer.headers['queen-warning']], [400, undefined]);
