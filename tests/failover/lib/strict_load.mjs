@@ -5,6 +5,7 @@
 // equal the number of successful transactions.
 import assert from 'node:assert/strict';
 import { GROUP, groupBy, Load } from '../../chaos/lib/load.mjs';
+import { AS_LAST_RESORT } from '../../lib/far_host.mjs';
 import { Client } from '../../lib/http.mjs';
 import { sleep } from '../../lib/wait.mjs';
 
@@ -25,9 +26,9 @@ export class StrictLoad extends Load {
         assert.equal(answer.status, 200);
     }
 
-    /* The body of the answer; anything but the expected status is a violation. */
+    /* The body of the answer; anything but the expected status is a violation. The push may be spooled, since it has only this host. */
     async send(route, body, status) {
-        const answer = await this.writer.request('POST', route, body).catch((error) => ({ body: error.message }));
+        const answer = await this.writer.request('POST', route, body, AS_LAST_RESORT.headers).catch((error) => ({ body: error.message }));
         if (answer.status === status) return answer.json();
         this.violations.push(`${route} answered ${answer.status} ${answer.body}`);
         return null;
