@@ -148,7 +148,9 @@ describe('no such report is made for', () => {
         await assertUnread(queue, 0);
         await ageFetches(c.instance, queue, '2 days');
         await assertUnread(queue, 2);
-        assert.equal((await fetchFrom(queue, { peek: 'perhaps' })).status, 200);
+        assert.equal((await fetchFrom(queue, { peek: 'perhaps' })).status, 400);
+        await assertUnread(queue, 2);
+        await fetchFrom(queue);
         await assertUnread(queue, 0);
     });
 });

@@ -121,8 +121,7 @@ describe('a queue file', { concurrency: 6 }, () => {
         /** @param {object} queues @param {string[]} [flags] */
         const warned = async (queues, flags) => (await u.apply(queues, flags, { warns: true })).err.match(/\w+: schedule "\w+"(?=: overlap has no effect)/g);
         assert.deepEqual(await warned({ plain: { schedules: { skips, allows: YEARLY } } }, ['--dry-run']), ['plain: schedule "skips"']);
-        await u.apply({ jobs: { options: { profile: 'jobs' }, schedules: { skips } } });
-        await u.ctl(['schedule', 'set', 'jobs', 'ordered', '--cron', YEARLY.cron, '-p', 'p', '--overlap', 'skip', '--payload', '1'], { warns: true });
+        await warned({ jobs: { options: { profile: 'jobs' }, schedules: { skips, ordered: { ...skips, partition: 'p' } } } });
         assert.deepEqual(await warned(await u.exported()), ['jobs: schedule "ordered"']);
     });
 

@@ -52,7 +52,7 @@ describe('thousands of nacks in one call', () => {
     for (const [kind, partition] of [['jobs', 'Default'], ['ordered messages', 'named']]) {
         for (const [route, send] of Object.entries(routes)) {
             it(`of ${kind}, by ${route}, let other consumers renew and complete meanwhile`, async () => {
-                const queue = await jobQueue(c.queen, ['other'], { retryDelay: 1000 * HOUR }), other = await c.queen.take(queue, ['other']);
+                const queue = await jobQueue(c.queen, ['other'], { retryDelay: 1000 * HOUR, retryMode: 'later' }), other = await c.queen.take(queue, ['other']);
                 await c.queen.push(queue, jobIds(COUNT), partition);
                 const messages = await leaseAll(queue, COUNT), [{ partitionId }] = messages;
                 const release = await hold(c.instance, lockJobCursorsSql(partitionId));
@@ -76,9 +76,9 @@ describe('thousands of nacks in one call', () => {
     });
 });
 
-describe('a named partition with retries', () => {
+describe('a named partition that retries later', () => {
     it('never runs two messages at once, whichever way its consumers pop', async () => {
-        const ids = jobIds(sized(60, 1000)), queue = await jobQueue(c.queen, ids), names = [unique(), unique()];
+        const ids = jobIds(sized(60, 1000)), queue = await jobQueue(c.queen, ids, { retryMode: 'later' }), names = [unique(), unique()];
         for (const name of names) await c.queen.push(queue, ids, name);
         const running = new Set(), done = [], wait = { wait: true, timeout: 200 };
         const pops = [() => c.queen.pop(queue, { ...wait, batch: 1 }), () => c.queen.pop(queue, { ...wait, ...wide(4) }),

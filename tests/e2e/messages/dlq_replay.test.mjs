@@ -59,12 +59,13 @@ describe('dlq replay', { concurrency: 4 }, () => {
         assert.deepEqual((({ queue: q, partition }) => [q, partition])((await replay(other.id, { queue, partition: null })).json), [queue, 'p']);
     });
 
-    it('by address, the newest one; the body does not matter', async () => {
+    it('by address, the newest one; the body needs no field', async () => {
         const m = await letter();
         await addLetters(c.instance, m, 'newer', { payload: '{"newer":true}', inSeconds: 1 });
         const first = await retry(m, { queue: 'ignored' });
         assert.deepEqual([first.status, first.json.result, first.json.consumerGroup, first.json.queue], [200, 'moved', 'newer', m.queue]);
-        const second = await retry(m, 'not json');
+        assertError(await retry(m, 'not json'), 400);
+        const second = await retry(m, '');
         assert.deepEqual([second.status, second.json.dlqId, second.json.consumerGroup], [200, m.id, '__QUEUE_MODE__']);
         const third = await retry(m);
         assertError(third, 404, /^Message not found$/);

@@ -125,7 +125,7 @@ describe('dedup index', { concurrency: 1 }, () => {
             assert.equal((await transaction('d')).reason, 'duplicate');
             const again = await queen.pushItems(['c', 'd', 'e'].map((t) => ({ queue, partition: 'p', transactionId: t, payload: 1 })));
             assert.deepEqual(again.json.map((r) => r.status), ['duplicate', 'duplicate', 'queued']);
-            await queen.take(queue, ['a', 'b', 'c', 'b', 'c', 'd', 'e']); // timers look for no duplicates
+            await queen.take(queue, ['a', 'b', 'c', 'b', 'c', 'd', 'e'], { autoAck: true }); // timers look for no duplicates
             assert.ok((await queen.servedCounters()).dedup_suspects - before.dedup_suspects >= 2);
         }));
 });

@@ -134,7 +134,7 @@ describe('schedules on two hosts', () => {
             await until(async () => await timerCount(c.instance, queue) === 1, 'the copies have fired', PATIENCE_MS);
             await c.queen.request('DELETE', schedulePath(queue, 'k'));
         }));
-        const { messages } = (await c.queen.pop(queue, { ...waiting, batch: 2000 })).json;
+        const { messages } = (await c.queen.pop(queue, { ...waiting, batch: 2000, autoAck: true })).json;
         assert.match(messages.map((m) => m.transactionId[0]).join(''), /t{101}/);
         await c.queen.delete(queue);
     });
