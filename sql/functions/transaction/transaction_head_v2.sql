@@ -72,7 +72,8 @@ begin
         set committed = c_upto,
             released_upto = c_upto,
             total_consumed = consumer.total_consumed + c_upto - c_head,
-            last_error = queen.nack_error_v1(consumer.last_error, c_upto)
+            last_error = queen.nack_error_v1(consumer.last_error, c_upto),
+            shelved = queen.log_unshelve_v1(row(consumer.*))
         where consumer.ctid = (
                   select cursor_row.place
                   from queen.log_cursor_row_v1(p_ack.partition_id, p_ack.consumer_group)
