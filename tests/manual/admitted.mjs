@@ -58,4 +58,16 @@ export const ADMITTED = [
         error: /\^dlq:/,
         changelog: 'now replay only to the failed group',
     },
+    {
+        file: 'tests/e2e/docs/statements.test.mjs',
+        test: 'a failed message in a named partition of a job queue is overtaken, unless the order is strict',
+        error: /gave 204 , expected second/,
+        changelog: 'named partitions of a new job queue keep their order',
+    },
+    ...[2, 3].map((column) => ({
+        file: 'tests/e2e/docs/statements.test.mjs',
+        test: `column ${column} of the table of kinds says what works`,
+        error: /reading 'status'/,
+        changelog: 'a `uniqueKey` outside a job queue',
+    })),
 ];

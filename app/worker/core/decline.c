@@ -74,3 +74,8 @@ void decline_answer(struct worker *w, struct request *r)
     decline_mark(w, r, true);
     request_answer_error(r, STATUS_DECLINED, NO_DATABASE);
 }
+
+bool decline_is_exhausted(const struct request *r)
+{
+    return request_head(r)->is_last_resort;
+}

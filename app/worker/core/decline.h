@@ -26,4 +26,7 @@ void decline_answer(struct worker *w, struct request *r);
 /* Call it with each heartbeat. */
 void decline_tend(struct worker *w);
 
+/* Whether the request is the balancer's last resort, because no host has taken it. */
+bool decline_is_exhausted(const struct request *r);
+
 #endif

@@ -197,7 +197,7 @@ static const char *push_spool_bar(const struct push_call *push)
     if (!settings->spool)
         return push->maintenance ? "push maintenance is on, and the spool is off"
                                  : "PostgreSQL cannot take the push now, and the spool is off";
-    if (push->maintenance || request_head(push->r)->is_last_resort || !push_is_ordered(push) ||
+    if (push->maintenance || decline_is_exhausted(push->r) || !push_is_ordered(push) ||
         !spool_has_peers(settings))
         return nullptr;
     return "this host cannot store the push now, and a push through another host could overtake "

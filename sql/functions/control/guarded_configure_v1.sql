@@ -24,7 +24,7 @@ declare
     c_ignored constant text :=
         '^option .* (was ignored|is stored but has no effect)|^[[:alnum:]_]+ stays '
         '|^queue .* is protected and was not changed';
-    c_needs_from constant text := '^option (\w+) was ignored, because it needs from';
+    c_needs_from constant text := '^option ([A-Za-z]+) was ignored, because it needs from';
     v_lost text;
 begin
     select *

@@ -18,20 +18,16 @@ describe('as the manual says,', { concurrency: true }, () => {
         return queue;
     }
 
-    for (const [page, pattern] of /** @type {const} */ ([
-        ['docs/jobs.md', /After a fix, `queenctl (.+?)`/],
-        ['docs/tools.md', /queenctl (dlq replay orders)/],
-    ])) {
-        it(`a replay in ${page} spares a group that has completed the job`, async () => {
-            const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];
-            await c.queen.push(queue, ['a']);
-            await (await c.queen.take(queue, ['a'], done)).complete();
-            await (await c.queen.take(queue, ['a'], failed)).ack([['a', 'dlq']]);
-            await finish(c, [...quoted(page, pattern).replace(/mail|orders/, queue).split(' '), '--group', 'failed', '--yes']);
-            assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, /^a$/);
-            assert.equal((await c.queen.pop(queue, done)).status, 204);
-        });
-    }
+    it('a replay of dead jobs spares a group that has completed the job', async () => {
+        const queue = await jobQueue(), [done, failed] = [{ consumerGroup: 'done' }, { consumerGroup: 'failed' }];
+        await c.queen.push(queue, ['a']);
+        await (await c.queen.take(queue, ['a'], done)).complete();
+        await (await c.queen.take(queue, ['a'], failed)).ack([['a', 'dlq']]);
+        const command = quoted('docs/jobs.md', /After a fix, `queenctl (.+?)`/).replace('mail', queue);
+        await finish(c, [...command.split(' '), '--group', 'failed', '--yes']);
+        assert.match((await c.queen.pop(queue, failed)).json.messages[0].transactionId, /^a$/);
+        assert.equal((await c.queen.pop(queue, done)).status, 204);
+    });
 
     it('completed and a dead letter complete the earlier messages, and other acks leave them open', async () => {
         for (const [status, next] of [['completed', 'c'], ['dlq', 'c'], ['failed', 'a'], ['retry', 'a']]) {

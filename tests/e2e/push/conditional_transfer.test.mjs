@@ -15,7 +15,7 @@ describe('a transfer', () => {
     const asPush = (items) => ({ target: '/api/v1/push', body: { items } });
     const asTransaction = (items) => ({ target: '/api/v1/transaction', body: { operations: [{ type: 'push', items }] } });
     const asLinks = (items) => ({ target: '/api/v1/transaction', body: {
-        operations: items.map(({ payload, ...link }) => ({ type: 'link', ...link, from: { queue: items[0].queue, partition: 'origin', offset: 0 } })) } });
+        operations: items.map(({ payload, transactionId, ...link }) => ({ type: 'link', ...link, from: { queue: items[0].queue, partition: 'origin', offset: 0 } })) } });
     const stored = (queue) => appendedCount(c.instance, queue);
 
     function outcome(json) {
