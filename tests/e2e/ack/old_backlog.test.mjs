@@ -127,7 +127,7 @@ describe('an old backlog', { concurrency: 4 }, () => {
     it('is not mistaken for a young message with the same id, and is no duplicate of one', async () => {
         const queue = await old();
         await c.queen.push(queue, ['a']);
-        assert.equal(await ack(await c.queen.take(queue, [...ABC, 'a']), 'a'), 'acked');
+        assert.equal(await ack(await c.queen.take(queue, ABC), 'a'), 'acked');
         assert.equal(await pending(queue), 3);
         await c.queen.push(queue, ['b']);
         await far.queen.push(queue, ['c']);

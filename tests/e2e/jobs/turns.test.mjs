@@ -95,7 +95,7 @@ describe('jobs and ordered messages take turns', { concurrency: 4 }, () => {
 
 describe('jobs that come back', { concurrency: 4 }, () => {
     async function withRetries(count, options, partition) {
-        const queue = await jobQueue(c.queen, [], options), ids = jobIds(count, 'r');
+        const queue = await jobQueue(c.queen, [], { retryMode: partition && 'later', ...options }), ids = jobIds(count, 'r');
         await c.queen.push(queue, ids, partition);
         await nackAll(await c.queen.take(queue, ids, wide(count)));
         return queue;
