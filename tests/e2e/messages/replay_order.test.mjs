@@ -46,7 +46,7 @@ describe('replays of a partition', () => {
         const queue = await replayed({ retryDelay: 3_600_000 });
         await serve(queue, 0, 'failed');
         await c.queen.nothing(queue, GROUP);
-        await c.queen.nothing(queue, { ...GROUP, partition: 'p' });
+        assert.equal((await c.queen.popPartition(queue, 'p', GROUP)).status, 204);
         const { partitions } = (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
         assert.deepEqual(partitions.map(({ state }) => state), ['retry_pause', 'retry_pause', 'retry_pause']);
         const waiting = serve(queue, 3, 'completed', { wait: true, timeout: 60_000 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { ageSegments } from '../../lib/internals/segments.mjs';
 import { jobIds, jobQueue } from '../../lib/jobs.mjs';
-import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import { assertError, Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 describe('a list of messages that starts at an offset', () => {
     const c = useQueen(), queue = unique();
@@ -13,7 +13,7 @@ describe('a list of messages that starts at an offset', () => {
     before(async () => {
         for (const prefix of ['a', 'b', 'c']) await c.queen.push(queue, jobIds(5, prefix), 'p');
         await c.queen.push(queue, jobIds(20), 'other');
-        await (await c.queen.take(queue, jobIds(5, 'a'), { partition: 'p', batch: 5 })).complete();
+        await new Batch(c.queen, (await c.queen.popPartition(queue, 'p', { batch: 5 })).json).complete();
         await ageSegments(c.instance, queue, '2 days');
     });
 
