@@ -4516,7 +4516,7 @@ paths:
                     properties:
                       queue: {$ref: '#/components/schemas/Name'}
                       partition: {anyOf: [{$ref: '#/components/schemas/Name'}, {type: integer, format: int64}]}
-                      partitionId: {type: [string, 'null'], description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
+                      partitionId: {type: [string, 'null'], format: uuid, description: 'Of the answer that gave you the offset. If that partition is gone, the entry gets no records and the error PARTITION_REPLACED.'}
                       offset: {type: integer, format: int64, minimum: 0}
                       last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages.'}
                       limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000.'}
@@ -6445,6 +6445,7 @@ components:
     AckOffset:
       type: integer
       format: int64
+      minimum: 0
       description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}

@@ -34,6 +34,8 @@ const BEYOND_SCHEMA = [
     'deliverAt: the limit is', 'delaySeconds must be a number up to',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter', 'after must be the nextAfter',
+    // The names and sizes of headers
+    'nothing was changed: header ',
     // NUL at any depth of an unknown queue option
     'unsupported Unicode escape sequence',
     // The bytes of all query parameters together, and of a short name, whose maxLength counts characters
@@ -50,7 +52,7 @@ const BEYOND_SCHEMA = [
     'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'toOffset needs queue and partition',
     // A field that cannot apply beside another
     'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
-    'txn differs', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
+    'txn differs', 'not both', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call
