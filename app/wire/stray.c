@@ -21,9 +21,11 @@ static const struct lack {
     int path_name; /* the index of the path's name that it may repeat, or -1 */
     const char *name, *advice;
 } lacks[] = {
-    {STRAY_OFFSET, -1, "expectedOffset", APPEND_ADVICE},
-    {STRAY_OFFSET, -1, "expectedPartitionId", APPEND_ADVICE},
-    {STRAY_OFFSET, -1, "previousTs", APPEND_ADVICE},
+    {STRAY_APPEND, -1, "expectedOffset", APPEND_ADVICE},
+    {STRAY_APPEND, -1, "expectedPartitionId", APPEND_ADVICE},
+    {STRAY_APPEND, -1, "previousTs", APPEND_ADVICE},
+    {STRAY_APPEND, -1, "flow", APPEND_ADVICE},
+    {STRAY_APPEND, -1, "uniqueKey", APPEND_ADVICE},
     {STRAY_DELAY, -1, "delaySeconds", APPEND_ADVICE},
     {STRAY_DELAY, -1, "deliverAt", APPEND_ADVICE},
     {STRAY_WHERE, -1, "where",

@@ -52,7 +52,7 @@ const BEYOND_SCHEMA = [
     'for the action', 'cutoff cannot be used', 'give either delaySeconds', 'group_required', 'toOffset needs queue and partition',
     // A field that cannot apply beside another
     'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
-    'txn differs', 'not both', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
+    'txn differs', 'not both', 'applies to all acks', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call

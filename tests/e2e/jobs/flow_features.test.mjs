@@ -202,7 +202,7 @@ describe('a job in a flow', { concurrency: 4 }, () => {
 });
 
 describe('a route that takes no flow', () => {
-    it('says that it has ignored one', async () => {
+    it('refuses one', async () => {
         const { queue, key } = await flowKey(c.queen);
         const flow = { key };
         const timer = { op: 'schedule', queue, timerKey: 't', txn: 't', delaySeconds: HOUR, data: 1, flow };
@@ -215,7 +215,9 @@ describe('a route that takes no flow', () => {
             ['PUT', `schedules/${queue}/s`, { cron: '0 0 1 1 *', payload: 1, flow }],
         ]) {
             const answer = await c.queen.request(method, `/api/v1/${route}`, { body: JSON.stringify(body) });
-            assert.match(answer.headers['queen-warning'] ?? '', /flow/, `${route}: ${answer.text}`);
+            assert.match(answer.json.error ?? '', /nothing was changed: .*flow/, `${route}: ${answer.text}`);
         }
+        const keyed = await c.queen.post('/api/v1/timers', [{ ...timer, flow: undefined, uniqueKey: 'k' }]);
+        assert.match(keyed.json.error, /nothing was changed: .*uniqueKey/);
     });
 });
