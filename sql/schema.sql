@@ -67,6 +67,7 @@ create table queen.queues (
     reads_dedup_by text,                              -- transactionId or message; NULL = only a taken id is extended. It outlasts reads_from.
     retention_bytes bigint,                           -- of its segments; 0 = no limit
     later_by_default boolean,                         -- its retry_mode is that of the profile before 2.0.0, and no call has named it since
+    has_group_options boolean,                        -- it has a row in group_options
     primary key (id),
     unique (name)
 );
@@ -449,6 +450,15 @@ create table queen.lease_partitions (
     consumer_group text not null,
     partition_ids uuid[] not null,
     primary key (worker_id)
+);
+
+-- The options in which a group differs from its queue. Read them through queue_for_group_v1.
+create table queen.group_options (
+    queue_id uuid not null,
+    consumer_group text not null,
+    overrides jsonb not null,  -- by column of queues: {"retry_limit": 9}; a rate_limit of null = no limit
+    primary key (queue_id, consumer_group),
+    foreign key (queue_id) references queues(id) on delete cascade
 );
 
 -- What a group has used of its queue's maxConcurrency and rateLimit. Read it through group_usage_v1.
