@@ -68,6 +68,7 @@ create table queen.queues (
     retention_bytes bigint,                           -- of its segments; 0 = no limit
     later_by_default boolean,                         -- its retry_mode is that of the profile before 2.0.0, and no call has named it since
     has_group_options boolean,                        -- it has a row in group_options
+    group_overrides jsonb,                            -- a copy of group_options, by group; NULL = none. Read it through options_in_force_v1.
     primary key (id),
     unique (name)
 );
@@ -82,11 +83,12 @@ create index queues_reopened on queues (reopened_at) where reopened_at is not nu
 create index queues_size_limited on queues (id) where retention_enabled and retention_bytes > 0;
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
+create index queues_with_group_options on queues (id) where group_overrides is not null;
 create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_changed after insert or update on queues for each row execute function log_wakeup_add_v1();
 create constraint trigger queue_created_with_labels after insert on queues deferrable initially deferred for each row when (new.namespace <> '' or new.task <> '') execute function queue_labelled_v1();
-create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit) execute function queue_limits_changed_v1();
+create trigger queue_limits_changed before update on queues for each row when (old.paused is distinct from new.paused or old.paused_groups is distinct from new.paused_groups or old.max_concurrency is distinct from new.max_concurrency or old.rate_limit is distinct from new.rate_limit or old.group_overrides is distinct from new.group_overrides) execute function queue_limits_changed_v1();
 create constraint trigger queue_relabelled after update on queues deferrable initially deferred for each row when (new.namespace <> old.namespace or new.task <> old.task) execute function queue_labelled_v1();
 create trigger queue_size_limited after update on queues for each row when (new.max_size > 0 and old.max_size <= 0) execute function queue_size_limited_v1();
 create trigger sqs_option_changed before update on queues for each row when (new.sqs is distinct from old.sqs) execute function sqs_option_changed_v1();
@@ -459,6 +461,21 @@ create table queen.group_options (
     overrides jsonb not null,  -- by column of queues: {"retry_limit": 9}; a rate_limit of null = no limit
     primary key (queue_id, consumer_group),
     foreign key (queue_id) references queues(id) on delete cascade
+);
+create trigger group_options_changed after insert or delete or update of overrides on group_options for each row execute function group_options_changed_v1();
+
+-- The options that a group may have of its own, named as in queues.
+create type queen.options_in_force as (
+    lease_time int,
+    retry_limit int,
+    retry_mode text,
+    retry_scope text,
+    retry_delay int,
+    retry_backoff int,
+    retry_delay_max int,
+    max_deliveries int,
+    max_concurrency int,
+    rate_limit jsonb
 );
 
 -- What a group has used of its queue's maxConcurrency and rateLimit. Read it through group_usage_v1.

@@ -25,6 +25,8 @@ as $$
 declare
     c_leased constant boolean := queen.lease_is_live_v1(p_cursor, p_now);
     c_keeps constant boolean := p_queue.dead_letter_queue or p_queue.dlq_after_max_retries;
+    c_limit constant int :=
+        (queen.options_in_force_v1(p_queue, p_cursor.consumer_group)).retry_limit;
     v_settled record;
 begin
     with items as (
@@ -35,7 +37,7 @@ begin
         order by item.off, array_position('{dlq,failed,retry,completed}', item.status)
     ), judged as (
         select items.*,
-               bool_or(status = 'retry' or status = 'failed' and retries < p_queue.retry_limit)
+               bool_or(status = 'retry' or status = 'failed' and retries < c_limit)
                    over (order by off) as stopped,
                off > lag(off, 1, p_head) over (order by off) + 1 as after_gap
         from items

@@ -32,9 +32,9 @@ declare
     v_limit int;
     v_dlq_on boolean;
 begin
-    -- 1. For a failure, read the queue's retry limit and the retries that the message has used.
+    -- 1. For a failure, read the group's retry limit and the retries that the message has used.
     if p_signal.status in ('failed', 'dlq') then
-        v_limit := p_queue.retry_limit;
+        v_limit := (queen.options_in_force_v1(p_queue, p_row.consumer_group)).retry_limit;
         v_dlq_on := p_queue.dead_letter_queue or p_queue.dlq_after_max_retries;
         p_row.batch_retry_count := queen.retry_budget_used_v1(p_queue, p_row, p_signal.offset);
         p_row.failed_offset := p_signal.offset;
@@ -94,19 +94,21 @@ begin
         then
             p_row.batch_retry_count := 0; -- retention has deleted the message, so no retry follows
         else
+            v_pause := queen.retry_pause_v1(
+                p_queue, p_row.consumer_group, p_signal.status, p_row.batch_retry_count, v_delay,
+                p_is_row => false);
             p_row.batch_retry_count := p_row.batch_retry_count + 1;
-            v_pause := coalesce(v_delay, queen.retry_pause_v1(p_queue, p_row.batch_retry_count));
         end if;
     elsif p_signal.status = 'retry' then
-        v_pause := coalesce(
-            case
-                when p_signal.offset >= (
-                        select partition.log_start
-                        from queen.log_partition_v1(p_row.partition_id) as partition
-                    )
-                    then v_delay
-            end,
-            '0');
+        if p_signal.offset >= (
+                select partition.log_start
+                from queen.log_partition_v1(p_row.partition_id) as partition
+            )
+        then
+            v_pause := queen.retry_pause_v1(
+                p_queue, p_row.consumer_group, p_signal.status, p_row.batch_retry_count, v_delay,
+                p_is_row => false);
+        end if;
         -- A batch has one count, so the attempt stands if an open message before this one may have
         -- run.
         if queen.ack_is_unstarted_v1(p_errors, p_signal.hashes ->> 0, p_signal.status)

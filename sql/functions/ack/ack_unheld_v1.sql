@@ -29,14 +29,16 @@ create or replace function queen.ack_unheld_v1(
 language plpgsql
 as $$
 declare
+    c_options constant queen.options_in_force :=
+        queen.options_in_force_v1(p_queue, p_cursor.consumer_group);
     c_steps_aside constant boolean :=
-        (p_queue.retry_mode = 'later' and not p_cursor.lease_conflated) is true;
+        (c_options.retry_mode = 'later' and not p_cursor.lease_conflated) is true;
     c_has_batch constant boolean := p_cursor.batch_end is not null
     and not queen.lease_is_retry_v1(p_cursor);
     c_before constant bigint := p_signal.offset - p_new - 1; -- open messages that are not named
     c_is_last constant boolean :=
         p_signal.status = 'failed'
-        and queen.retry_budget_used_v1(p_queue, p_cursor, p_signal.offset) >= p_queue.retry_limit;
+        and queen.retry_budget_used_v1(p_queue, p_cursor, p_signal.offset) >= c_options.retry_limit;
     c_skips constant boolean :=
         (p_signal.status = 'dlq' or c_is_last)
         and c_before > 0

@@ -116,7 +116,7 @@ begin
     if v_repeat then
         v_lists := v_lists || queen.ack_redelivered_v1(c_keys, p_statuses, v_offsets, v_row.released_upto);
         -- Add the dead letters of ack_behind_v1.
-        if p_of_transaction and v_row.released_signal = 'dlq' and v_queue.retry_mode is distinct from 'later' then
+        if p_of_transaction and v_row.released_signal = 'dlq' and (queen.options_in_force_v1(v_queue, p_group)).retry_mode is distinct from 'later' then
             v_dead := to_jsonb(array(
                 select encode(item.key, 'hex') from unnest(c_keys, p_statuses, v_offsets) as item (key, status, off)
                 where item.off <= v_row.released_upto
@@ -162,7 +162,7 @@ begin
         p_errors := v_unheld.errors;
         v_result := v_result || jsonb_strip_nulls(jsonb_build_object('warning', v_unheld.warning));
     end if;
-    if v_queue.retry_mode = 'later' and not v_row.lease_conflated then
+    if (queen.options_in_force_v1(v_queue, p_group)).retry_mode = 'later' and not v_row.lease_conflated then
         v_later := queen.log_ack_later_v1(v_row, v_queue, v_cursor + 1, p_worker, p_hashes, p_statuses, v_offsets, p_errors, v_now, v_names);
     end if;
     if v_later is not null then

@@ -103,7 +103,7 @@ as $$
                (partition.last_offset > consumer.committed) is true as behind,
                case
                    when (consumer.jobs_floor < 'infinity') is not true then null
-                   when p_queue.retry_mode = 'later'
+                   when (queen.options_in_force_v1(p_queue, p_group)).retry_mode = 'later'
                        or queen.job_cursor_is_v1(partition.id, p_group)
                        then consumer.jobs_floor
                    else greatest(

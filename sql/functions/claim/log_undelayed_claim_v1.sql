@@ -11,7 +11,8 @@ create or replace function queen.log_undelayed_claim_v1(
 returns table (lease_seconds int, name text, dies_whole boolean, limited boolean)
 language sql stable
 as $$
-    select queen.lease_seconds_v1(q, p_seconds), q.name, queen.batch_dies_whole_v1(row(q.*)),
+    select queen.lease_seconds_v1(row(q.*), p_group, p_seconds), q.name,
+           queen.batch_dies_whole_v1(row(q.*), p_group),
            queen.claim_is_restricted_v1(row(q.*), p_group)
     from queen.queues q
     join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group

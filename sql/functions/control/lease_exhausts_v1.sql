@@ -20,6 +20,7 @@ as $$
            end,
            e.certain
     from queen.queues q
+    cross join lateral queen.options_in_force_v1(q, p_group) as in_force
     cross join lateral queen.lease_partitions_named_v1(q.id, p_partition) as k
     cross join lateral queen.log_partition_v1(k.id) as p
     cross join lateral queen.log_cursor_v1(k.id, p_group) as c
@@ -27,12 +28,12 @@ as $$
     cross join lateral (
         select (c.sizing).alone_upto is not null
         or (queen.lease_expiries_v1(
-                c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end,
+                c.expiries, in_force.max_deliveries, h.head, c.attempt_offset, c.batch_end,
                 null)).exhausted is true as certain
         where c.batch_end >= h.head
           and c.lease_conflated is not true
           and (queen.lease_expiries_v1(
-                   c.expiries, q.max_deliveries, h.head, c.attempt_offset, c.batch_end,
+                   c.expiries, in_force.max_deliveries, h.head, c.attempt_offset, c.batch_end,
                    1)).exhausted
         union all
         select true
@@ -40,8 +41,7 @@ as $$
             queen.log_group_id_v1(q.id, p_group), k.id, c.jobs_floor, 'running') as j
         where (j."offset" = k.job) is not false
           and queen.change_ids_name_v1(p_ids, j)
-          and queen.job_expiries_v1(j, 'infinity') >= nullif(
-              coalesce(q.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0)
+          and queen.job_expiries_v1(j, 'infinity') >= queen.delivery_limit_v1(q, p_group)
     ) as e
     where q.name = p_queue and queen.change_ids_misfit_v1(p_ids, k.id, p_group, k.job) is null
     limit 1;

@@ -19,7 +19,7 @@ declare
 begin
     return greatest(
         c_acked_at,
-        c_acked_at + queen.rate_window_v1(p_source),
+        c_acked_at + queen.rate_window_v1(p_source, p_place.consumer_group),
         p_source.reopened_at,
         p_place.sought_at,
         (

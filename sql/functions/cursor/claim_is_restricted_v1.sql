@@ -4,7 +4,7 @@ create or replace function queen.claim_is_restricted_v1(p_queue queen.queues, p_
 returns boolean
 language sql immutable
 as $$
-    select (p_queue.max_concurrency > 0
-            or p_queue.rate_limit is not null
+    select ((queen.options_in_force_v1(p_queue, p_group)).max_concurrency > 0
+            or (queen.options_in_force_v1(p_queue, p_group)).rate_limit is not null
             or queen.claim_pause_v1(p_queue, p_group) is not null) is true;
 $$;

@@ -38,9 +38,11 @@ as $$
            case when w.full_until is null then l.rate - coalesce(w.spent, 0) else 0 end::int
     from (
         select queen.claim_pause_v1(p_queue, p_group) as pause,
-               nullif(p_queue.max_concurrency, 0) - p_leases as places,
-               (p_queue.rate_limit ->> 'messages')::int as rate,
-               queen.rate_window_v1(p_queue) as span
+               nullif((queen.options_in_force_v1(p_queue, p_group)).max_concurrency, 0) - p_leases
+                   as places,
+               ((queen.options_in_force_v1(p_queue, p_group)).rate_limit ->> 'messages')::int
+                   as rate,
+               queen.rate_window_v1(p_queue, p_group) as span
     ) as l
     cross join lateral (
         select max(d.since) as spent,

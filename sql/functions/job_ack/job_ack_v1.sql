@@ -130,7 +130,7 @@ begin
                case
                    when (stored.job).due_at is not null and (stored.job).reason is null
                        then queen.job_outcome_v1(
-                           v_queue, stored.job, p_worker, item.hash, item.status, v_now)
+                           v_queue, p_group, stored.job, p_worker, item.hash, item.status, v_now)
                    when item.off = any (v_listed)
                        then case
                            when item.status = 'completed' then item.status
@@ -191,8 +191,9 @@ begin
                     and queen.job_is_first_delivery_v1(decided.job)
                     then v_front
                 else v_now
-                        + queen.job_pause_v1(
-                            v_queue, decided.status, log_jobs.failures, decided.delay_ms)
+                        + queen.retry_pause_v1(
+                            v_queue, p_group, decided.status, log_jobs.failures,
+                            decided.delay_ms * interval '1 millisecond', p_is_row => true)
             end,
             reason = nullif(decided.outcome, 'postponed'),
             leased_at = null,
@@ -278,7 +279,10 @@ begin
     end if;
     return query
     select item.ord::int, item.outcome,
-           case when c_settles or v_queue.max_concurrency > 0 then v_queue.name end
+           case
+               when c_settles or (queen.options_in_force_v1(v_queue, p_group)).max_concurrency > 0
+                   then v_queue.name
+           end
     from unnest(v_outcomes) with ordinality as item (outcome, ord);
 end
 $$;

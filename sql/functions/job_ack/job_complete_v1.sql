@@ -34,7 +34,7 @@ begin
     with named as (
         select log_group.id as group_id,
                consumer.id, item.off, item.ack, item.worker, item.hash,
-               case when owner.max_concurrency > 0 then owner.name end as queue,
+               case when owner.is_capped then owner.name end as queue,
                count(*) over same_ack as jobs,
                count(job.place) over same_ack as held,
                job.place, owner.job_history
@@ -50,7 +50,9 @@ begin
             group by input.id, input.name, input.scope
         ) as consumer
         cross join lateral (
-            select queues.id, queues.name, queues.max_concurrency, queues.job_history
+            select queues.id, queues.name, queues.job_history,
+                   (queen.options_in_force_v1(row(queues.*), consumer.name)).max_concurrency > 0
+                       as is_capped
             from queen.queues
             where queues.id = (
                       select catalog.queue_id from queen.log_catalog_v1(consumer.id) as catalog

@@ -30,8 +30,7 @@ declare
         select queue from queen.log_queue_of_v1(p_partition_id) as queue
     );
     c_group_id constant bigint := queen.log_group_id_v1(c_queue.id, p_group);
-    c_max_deliveries constant int := nullif(
-        coalesce(c_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
+    c_max_deliveries constant int := queen.delivery_limit_v1(c_queue, p_group);
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
 begin

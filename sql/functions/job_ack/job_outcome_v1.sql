@@ -9,6 +9,7 @@
 --             invalid, unresolved  the ack is refused for its lease id, or for its transaction id
 create or replace function queen.job_outcome_v1(
     p_queue queen.queues,
+    p_group text,
     p_job queen.log_jobs,
     p_worker text,
     p_hash bytea,
@@ -35,7 +36,9 @@ as $$
                 else 'invalid'
             end
         when p_status = 'completed' then 'completed'
-        when p_status = 'retry' or (p_status = 'failed' and p_job.failures < p_queue.retry_limit)
+        when p_status = 'retry'
+            or (p_status = 'failed'
+                and p_job.failures < (queen.options_in_force_v1(p_queue, p_group)).retry_limit)
             then 'postponed'
         when p_status <> 'dlq' and not (p_queue.dead_letter_queue or p_queue.dlq_after_max_retries)
             then 'dropped'

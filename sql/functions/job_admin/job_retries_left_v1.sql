@@ -13,7 +13,7 @@ begin
     return (
         select greatest(
             0,
-            q.retry_limit
+            in_force.retry_limit
                 - coalesce(
                     (
                         select j.failures
@@ -22,10 +22,11 @@ begin
                     (
                         select queen.retry_budget_used_v1(q, c, p_offset)
                         from queen.log_cursor_v1(p_partition_id, p_group.consumer_group) as c
-                        where q.retry_mode is distinct from 'later' or c.failed_offset = p_offset
+                        where in_force.retry_mode is distinct from 'later'
+                           or c.failed_offset = p_offset
                     ),
                     0))
-        from queen.queues q
+        from queen.queues q, queen.options_in_force_v1(q, p_group.consumer_group) as in_force
         where q.id = p_group.queue_id
     );
 end

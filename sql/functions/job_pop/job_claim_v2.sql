@@ -130,13 +130,14 @@ begin
     width := null;
     if p_oldest is null then
         v_open := '{}';
-    elsif p_queue.retry_limit = 0 then
+    elsif queen.batch_dies_whole_v1(p_queue, p_seen.consumer_group) then
         -- a batch handler fails all its jobs at once, and none would get a try of its own
         width := 1;
     elsif 0 = any (p_pops.max_partitions) and v_open <> '{}' then
         v_pace := queen.job_width_v1(
             v_cursor, p_group_id, v_now, p_last - p_start + 1, p_oldest, cardinality(v_open),
-            queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[v_open[1]]));
+            queen.lease_seconds_v1(
+                p_queue, p_seen.consumer_group, p_pops.lease_seconds[v_open[1]]));
         width := v_pace.width;
         v_cursor.job_leases := v_pace.leases;
     end if;

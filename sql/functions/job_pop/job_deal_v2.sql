@@ -119,7 +119,8 @@ begin
                     continue;
                 end if;
                 "offset" := v_next;
-                lease_seconds := queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[claim]);
+                lease_seconds := queen.lease_seconds_v1(
+                p_queue, p_cursor.consumer_group, p_pops.lease_seconds[claim]);
                 base_offset := v_segment.base_offset;
                 created_at := v_segment.created_at;
                 if v_size > p_pops.most_bytes then
@@ -186,7 +187,8 @@ begin
                        where txns.partition_id = c_partition_id and txns.base_offset = run.base
                    ) as hashes
             from (
-                select queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[run.claim]) as seconds
+                select queen.lease_seconds_v1(
+                p_queue, p_cursor.consumer_group, p_pops.lease_seconds[run.claim]) as seconds
             ) as duration
             offset 0
         ) as lease

@@ -37,8 +37,7 @@ as $$
 #variable_conflict use_column
 declare
     c_partition_id constant uuid := p_cursor.partition_id;
-    c_max_deliveries constant int := nullif(
-        coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0);
+    c_max_deliveries constant int := queen.delivery_limit_v1(p_queue, p_cursor.consumer_group);
     c_cleared constant bigint := case
         when p_queue.cleared_before is not null then queen.log_cleared_upto_v1(c_partition_id)
     end;
@@ -131,7 +130,8 @@ begin
         end if;
         -- 2c. Return it.
         "offset" := v_row."offset";
-        lease_seconds := queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[claim]);
+        lease_seconds := queen.lease_seconds_v1(
+            p_queue, p_cursor.consumer_group, p_pops.lease_seconds[claim]);
         attempt := v_row.attempts + 1;
         base_offset := v_row.base_offset;
         created_at := v_row.created_at;
@@ -152,7 +152,8 @@ begin
     update queen.log_jobs job
     set due_at = p_now
             + make_interval(
-                secs => queen.lease_seconds_v1(p_queue, p_pops.lease_seconds[dealt.claim])),
+                secs => queen.lease_seconds_v1(
+                        p_queue, p_cursor.consumer_group, p_pops.lease_seconds[dealt.claim])),
         leased_at = p_now,
         worker_id = p_pops.workers[dealt.claim],
         attempts = job.attempts + 1,

@@ -30,7 +30,7 @@ begin
     select queen.log_group_id_v1(owner.id, p_group)
     into v_group_id
     from queen.log_queue_of_v1(p_partition_id) as owner
-    where owner.retry_mode is distinct from 'later';
+    where (queen.options_in_force_v1(row(owner.*), p_group)).retry_mode is distinct from 'later';
     if v_group_id is null
         or (
             select job.copied_at

@@ -15,9 +15,9 @@ as $$
 declare
     c_entries constant int := 60;
     c_now constant timestamptz := clock_timestamp();
-    c_span constant interval := queen.rate_window_v1(p_queue);
+    c_span constant interval := queen.rate_window_v1(p_queue, p_usage.consumer_group);
 begin
-    if p_queue.max_concurrency > 0 then
+    if (queen.options_in_force_v1(p_queue, p_usage.consumer_group)).max_concurrency > 0 then
         p_usage.leased := p_usage.leased || p_leased;
     end if;
     if c_span is not null and p_messages > 0 then

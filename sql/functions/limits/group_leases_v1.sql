@@ -24,7 +24,7 @@ as $$
           and g.consumer_group = p_usage.consumer_group
     ) as k
     cross join lateral queen.log_cursor_v1(k.id, p_usage.consumer_group) as c
-    where p_queue.max_concurrency > 0
+    where (queen.options_in_force_v1(p_queue, p_usage.consumer_group)).max_concurrency > 0
       and c.lease_expires_at is not null
       and c.attempt_offset is not null
     union all
@@ -46,5 +46,6 @@ as $$
           and g.consumer_group = p_usage.consumer_group
     ) as k
     cross join lateral queen.job_named_v1(k.id, p_usage.consumer_group) as j
-    where p_queue.max_concurrency > 0 and j.leased_at is not null;
+    where (queen.options_in_force_v1(p_queue, p_usage.consumer_group)).max_concurrency > 0
+      and j.leased_at is not null;
 $$;

@@ -20,7 +20,7 @@ begin
     end if;
     v_now := clock_timestamp();
     v_usage := queen.group_usage_v1(p_queue.id, p_group);
-    if (p_queue.max_concurrency > 0) is not true then
+    if ((queen.options_in_force_v1(p_queue, p_group)).max_concurrency > 0) is not true then
         v_usage.leased := '{}';
         v_usage.counted_at := null;
         return v_usage;

@@ -1,4 +1,4 @@
--- log_pop_charge_v1: records served messages against the rateLimit of their queues.
+-- log_pop_charge_v1: records served messages against the rateLimit of their groups.
 --
 -- Parameters: p_partition_ids, p_groups, p_takes  the served rows, aligned; a take below 1 has
 --                 delivered nothing
@@ -20,7 +20,7 @@ begin
         from unnest(p_partition_ids, p_groups, p_takes) as u (id, name, take)
         cross join lateral queen.log_partition_v1(u.id) as p
         cross join lateral (select x from queen.queues x where x.id = p.queue_id limit 1) as k (q)
-        where u.take > 0 and queen.rate_window_v1(q) is not null
+        where u.take > 0 and queen.rate_window_v1(q, u.name) is not null
         group by p.queue_id, u.name
     loop
         continue when not queen.group_usage_lock_v1((v_group.queue).id, v_group.name);

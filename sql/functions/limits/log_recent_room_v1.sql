@@ -16,7 +16,7 @@ as $$
     where q.reopened_at >= p_since
     union all
     select q.name, g.consumer_group
-    from queen.queues q
+    from queen.queues_with_caps_v1() as q
     cross join lateral (
         select x.consumer_group
         from queen.log_groups x
@@ -24,8 +24,8 @@ as $$
         offset 0
     ) as g
     cross join lateral queen.group_usage_v1(q.id, g.consumer_group) as u
-    where q.max_concurrency > 0
-      and cardinality(u.leased) >= q.max_concurrency
+    where cardinality(u.leased)
+              >= nullif((queen.options_in_force_v1(row(q.*), g.consumer_group)).max_concurrency, 0)
       and (exists (
                select
                from unnest(u.leased) as k (id), queen.log_cursor_v1(k.id, g.consumer_group) as c

@@ -1,13 +1,9 @@
--- queue_for_group_v1: a queue's row with the options that are in force for one of its groups.
+-- queue_for_group_v1: a queue's row with options_in_force_v1 laid over it, for a report.
 --
--- Every rule about a group reads its options from this row. PostgreSQL inlines the call, so a queue
--- in which no group has options costs no look-up.
+-- Parameters: p_queue  as it was read after the last change of the group's options
 create or replace function queen.queue_for_group_v1(p_queue queen.queues, p_group text)
 returns queen.queues
 language sql stable
 as $$
-    select case
-        when p_queue.has_group_options then queen.queue_overridden_v1(p_queue, p_group)
-        else p_queue
-    end;
+    select jsonb_populate_record(p_queue, to_jsonb(queen.options_in_force_v1(p_queue, p_group)));
 $$;

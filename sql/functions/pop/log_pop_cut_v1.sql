@@ -31,7 +31,7 @@ begin
           and consumer.generation = v_cursor.generation;
         perform queen.group_refund_v1(queue.id, p_group, (v_cursor.batch_end - v_end)::int)
         from queen.log_queue_of_v1(v_cursor.partition_id) as queue
-        where queue.rate_limit is not null;
+        where queen.rate_window_v1(row(queue.*), p_group) is not null;
     end loop;
 end
 $$;

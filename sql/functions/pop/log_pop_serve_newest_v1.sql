@@ -43,7 +43,7 @@ begin
     with newest as (
         select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
-               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds,
+               queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]) as lease_seconds,
                greatest(c.committed + 1, h.base_offset) as wanted,
                queen.cursor_attempt_v1(row(c.*), greatest(c.committed + 1, h.base_offset)) as attempt,
                s.base_offset, s.end_offset, s.created_at, s.blob, s.size,

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_claims, p_partition_ids, p_groups  the rows, aligned, in claim order; a row that is named
 --                       twice is served once
---             p_budgets, p_lease_seconds (<= 0 = the queue's), p_workers, p_auto_ack  by claim number
+--             p_budgets, p_lease_seconds (<= 0 = the group's), p_workers, p_auto_ack  by claim number
 --             p_queues  by claim number: the partition must be this queue's, and the claim undelayed
 --                       (claim_is_undelayed_v1); NULL = the caller has chosen and admitted the rows, and holds them
 --             p_most_bytes  the largest answer that a claim may have; NULL = any
@@ -76,17 +76,18 @@ begin
                      case when p_chosen[u.claim] = 'batch'
                           then queen.paced_batch_v1(locked.cursor) end)::bigint as paced,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
-               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
+               queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
                greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
                seen.place, queen.cursor_attempt_v1(locked.cursor, greatest(c.committed + 1, h.base_offset)) as attempt,
                case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
-                    then queen.lease_expiries_v1(c.expiries, q.max_deliveries, greatest(c.committed + 1, h.base_offset),
+                    then queen.lease_expiries_v1(c.expiries, (queen.options_in_force_v1(row(q.*), u.consumer_group)).max_deliveries,
+                                                 greatest(c.committed + 1, h.base_offset),
                                                  c.attempt_offset, c.batch_end,
                                                  case when (c.sizing).alone_upto is null then p_budgets[u.claim] else 1 end) end as expiries,
                case when p_chosen[u.claim] is not null
                     then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, greatest(c.committed + 1, h.base_offset),
-                                               queen.lease_seconds_v1(q, p_lease_seconds[u.claim]),
-                                               queen.batch_dies_whole_v1(row(q.*)) and not p_auto_ack[u.claim]) end as sizing
+                                               queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]),
+                                               queen.batch_dies_whole_v1(row(q.*), u.consumer_group) and not p_auto_ack[u.claim]) end as sizing
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
             from unnest(p_claims, p_partition_ids, p_groups) with ordinality
@@ -166,8 +167,8 @@ begin
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
     if p_queues is null then
         return;
-    elsif (select true from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
-           where queen.claim_is_restricted_v1(row(q.*), null) limit 1) then
+    elsif (select true from unnest(p_queues) with ordinality as u (name, claim) join queen.queues q on q.name = u.name
+           where queen.claim_is_restricted_v1(row(q.*), p_groups[array_position(p_claims, u.claim::int)]) limit 1) then
         return query
         select * from queen.log_pop_limited_v1(p_claims, p_partition_ids, p_groups, p_queues,
                                                (p_budgets, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, p_chosen, null));

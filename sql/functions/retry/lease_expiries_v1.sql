@@ -1,7 +1,7 @@
 -- lease_expiries_v1: a cursor's record of expired leases, as it is after the claim under way.
 --
 -- Parameters: p_before   the record so far
---             p_max      the queue's maxDeliveries; NULL = the host's
+--             p_max      the group's maxDeliveries; NULL = the host's
 --             p_head     the first offset to deliver
 --             p_expired_from, p_expired_end  the span of the lease that expired; a NULL end = it
 --                 was released

@@ -35,7 +35,9 @@ begin
         from queen.sqs_cursors_lock_v1(p_queue, p_ids, p_offsets) as k
     loop
         ordinal := h.ordinal;
-        frees := h.ordered or ((h.queue).max_concurrency > 0) is true;
+        frees :=
+            h.ordered
+            or ((queen.options_in_force_v1(h.queue, c_group)).max_concurrency > 0) is true;
         v_job := queen.sqs_job_lock_v1(h.group_id, h.partition_id, h.off, h.worker);
         select * into v_cursor from queen.log_cursor_v1(h.partition_id, c_group);
         if p_completes and v_job.due_at is not null then

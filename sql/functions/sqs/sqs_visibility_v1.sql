@@ -91,7 +91,9 @@ begin
             v_releases :=
                 v_job.leased_at is not null
                 and (v_handle.seconds = 0
-                     or (v_job.due_at < v_now and (v_handle.queue).max_concurrency > 0) is true);
+                     or (v_job.due_at < v_now
+                         and (queen.options_in_force_v1(v_handle.queue, c_group)).max_concurrency
+                             > 0) is true);
             if v_releases then
                 perform queen.job_attempt_add_v1(v_handle.queue, v_job, 'postponed');
             elsif v_job.leased_at is null then

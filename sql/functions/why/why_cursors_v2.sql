@@ -157,8 +157,10 @@ as $$
         select case
             when coalesce(expired.batch_end, (consumer.expiries).head) is not null
                 then queen.lease_expiries_v1(
-                    consumer.expiries, queues.max_deliveries, backlog.head, consumer.attempt_offset,
-                    expired.batch_end, p_budget => null)
+                    consumer.expiries,
+                    (queen.options_in_force_v1(
+                         row(queues.*), backlog.consumer_group)).max_deliveries,
+                    backlog.head, consumer.attempt_offset, expired.batch_end, p_budget => null)
         end
         offset 0
     ) as next_claim (expiries)

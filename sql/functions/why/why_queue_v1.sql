@@ -184,7 +184,7 @@ begin
                and c_quiet_since > greatest(
                    min(counted.ready_at), max(counted.active_at), max(counted.lease_expires_at),
                    v_delivering_since, v_queue.reopened_at,
-                   max(counted.active_at) + queen.rate_window_v1(v_queue),
+                   max(counted.active_at) + queen.rate_window_v1(v_queue, counted.consumer_group),
                    (
                        select metadata.created_at
                        from queen.consumer_groups_metadata as metadata
@@ -287,7 +287,8 @@ begin
                    when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
                    when verdict.state <> 'crash_loop' then ''
                    when behind.conflated then '/conflated'
-                   when (select summary.max_deliveries from summary) is not null then '/limited'
+                   when queen.delivery_limit_v1(v_queue, behind.consumer_group) is not null
+                       then '/limited'
                    when lease.head_only then '/head'
                    else '/batch'
                end as cause
@@ -447,7 +448,8 @@ begin
                            end,
                            'state', page.state,
                            'explanation', advice.explanation,
-                           'remedy', advice.remedy,
+                           'remedy',
+                               queen.why_own_remedy_v1(v_queue, page.consumer_group, advice.remedy),
                            'pending', page.pending,
                            'oldestSeconds', queen.seconds_since_v1(page.oldest),
                            'leasedUntil', queen.time_text_v1(page.leased_until)::json,
@@ -456,7 +458,8 @@ begin
                            'limitedUntil', queen.time_text_v1(page.limited_until)::json,
                            'attempts', page.attempts,
                            'retriesUsed', page.retries_used,
-                           'retryLimit', v_queue.retry_limit,
+                           'retryLimit', (queen.options_in_force_v1(
+                                              v_queue, page.consumer_group)).retry_limit,
                            'expiries', page.expiries,
                            'batchSize', page.batch_size,
                            'lastError', queen.nack_error_json_v1(page.last_error),

@@ -16,8 +16,7 @@ create or replace function queen.why_summary_v1(
 returns table (max_deliveries int, max_size int, is_full boolean, schedules json, findings json)
 language sql stable
 as $$
-    select nullif(
-               coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int), 0),
+    select queen.delivery_limit_v1(p_queue, p_group => null),
            nullif(p_queue.max_size, 0),
            s.is_full, s.schedules,
            (

@@ -34,7 +34,10 @@ as $$
                               from queen.worker_queues n
                               join queen.queues q on q.name = n.queue
                               where n.worker = l.key
-                                and l.seen_at + make_interval(mins => 1, secs => q.lease_time)
+                                and l.seen_at
+                                    + make_interval(
+                                        mins => 1,
+                                        secs => queen.lease_seconds_v1(q, n.consumer_group, 0))
                                     > now()
                           )
                     )

@@ -108,7 +108,7 @@ export const ADMITTED = [
         example: [{ do: 'configure', queue: 'q', options: { profile: 'jobs' } }],
         patches: [
             ['profile_defaults_v1', /"retry_scope": "message"/, '"retry_mode": "later"'],
-            ['job_pause_v1', / or p_queue.profile = 'jobs'/, ''],
+            ['retry_pause_v1', / or p_queue.profile = 'jobs'/, ''],
             ['retry_is_alone_v1', /p_queue.lease_scope = 'message'/, 'false'],
             ['ack_in_order_v2', /p_queue.lease_scope = 'message'/, 'false'],
             ['job_pausing_v1', /hold.paused_until is not null/, 'false'],

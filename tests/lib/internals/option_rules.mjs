@@ -9,7 +9,8 @@ export const optionRules = async (instance) => JSON.parse(await instance.psql(`s
 /* The pause before a retry, in a queue that has no other options than these. */
 export async function retryPauseMs(instance, { retryDelay, retryBackoff }, retry) {
     const row = JSON.stringify({ retry_delay: retryDelay, retry_backoff: retryBackoff });
-    return Number(await instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(jsonb_populate_record(null::queen.queues, ${literal(row)}), ${retry}))`));
+    return Number(await instance.psql(`select 1000 * extract(epoch from queen.retry_pause_v1(jsonb_populate_record(null::queen.queues, ${literal(row)}),
+        null, 'failed', ${retry - 1}, null, false))`));
 }
 
 /* The list of options that a host with these settings gets. */

@@ -65,7 +65,7 @@ export async function makeSteady(instance) {
     // A pause of one second would make the real time matter.
     await skipDefaultPause(instance);
     // The pause before a retry has a random part.
-    await patchFunction(instance, 'job_pause_v1', /random\(\)/, () => '0.5::float8');
+    await patchFunction(instance, 'retry_pause_v1', /random\(\)/, () => '0.5::float8');
     // Autopilot widens batches that take less than this time, so every consumer counts as quick.
     await patchFunction(instance, 'batch_seconds_v1', /least\(.*\)/, () => '600::numeric');
 }
