@@ -14,6 +14,7 @@
 #include "worker/ack/renew_route.h"
 #include "worker/admission/admission.h"
 #include "worker/control/erase.h"
+#include "worker/control/group_configure.h"
 #include "worker/control/group_pause.h"
 #include "worker/control/groups.h"
 #include "worker/control/lease_end.h"
@@ -202,6 +203,9 @@ static const struct route routes[] = {
      .change = {TARGET_MESSAGES, .has_dry_run = true, .field = FIELD_TIMESTAMP,
                 .ids = IDS_OF_CURSOR, .lacks = STRAY_APPEND},
      .labels = {.queue_part = 2}},
+    {"POST", "api/v1/consumer-groups/:/queues/:/configure", ACCESS_READ_WRITE, WORK_CONTROL,
+     group_handle_configure, .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
+     .change = {TARGET_MESSAGES}, .labels = {.queue_part = 2}},
     {"POST", "api/v1/consumer-groups/:/queues/:/pause", ACCESS_READ_WRITE, WORK_CONTROL,
      group_handle_pause, .reach = BY_QUEUE, .change = {TARGET_MESSAGES, .has_dry_run = true},
      .labels = {.queue_part = 2}},

@@ -92,6 +92,26 @@ static struct slice with_mode_create(struct request *r, struct slice object)
     return payload_keep(request_arena(r), &json);
 }
 
+bool configure_screen(struct json_value body, struct json_value options,
+                      const struct json_field *fields, size_t count, struct err *err)
+{
+    /* The client libraries can send override only among the options. */
+    option_names_check(options, &(struct json_field){"override", NULL}, 1);
+    return json_field_pick(body, fields, count, err) && json_field_screen(options, err);
+}
+
+struct slice configure_body(struct request *r, const struct json_field *fields, size_t count)
+{
+    struct buf exact = {0};
+    for (size_t i = 0; i < count; i++) {
+        buf_printf(&exact, "%c\"%s\":", i == 0 ? '{' : ',', fields[i].name);
+        buf_put_slice(&exact,
+                      json_present(*fields[i].out) ? fields[i].out->raw : SLICE_LITERAL("null"));
+    }
+    buf_putc(&exact, '}');
+    return payload_keep(request_arena(r), &exact);
+}
+
 /* Reads the queue's name, and the JSON that SQL takes the options from. A fault without a code is
  * one of the body's form. */
 static bool configure_read(struct request *r, struct slice *name, struct slice *json,
@@ -118,20 +138,10 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
         *json = slice_is(mode.raw, "\"create\"") ? with_mode_create(r, body.raw) : body.raw;
         return valid;
     }
-    /* The client libraries can send override only among the options. */
-    option_names_check(options, &(struct json_field){"override", NULL}, 1);
-    if (!json_field_pick(body, JSON_FIELDS(fields), err) || !json_field_screen(options, err) ||
+    if (!configure_screen(body, options, JSON_FIELDS(fields), err) ||
         !reader_options_check(r, &options, fault))
         return false;
-    struct buf exact = {0}; /* SQL knows the names in one letter case only */
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        buf_printf(&exact, "%c\"%s\":", i == 0 ? '{' : ',', fields[i].name);
-        buf_put_slice(&exact,
-                      json_present(*fields[i].out) ? fields[i].out->raw : SLICE_LITERAL("null"));
-    }
-    buf_putc(&exact, '}');
-    *json = arena_copy(request_arena(r), buf_slice(&exact));
-    buf_free(&exact);
+    *json = configure_body(r, JSON_FIELDS(fields));
     return true;
 }
 

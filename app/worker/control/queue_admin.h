@@ -2,11 +2,19 @@
 #ifndef WORKER_QUEUE_ADMIN_H
 #define WORKER_QUEUE_ADMIN_H
 
+#include "wire/json.h"
 #include "worker/call/admin.h"
 #include "worker/core/route_call.h"
 
 void configure_handle(const struct route_call *c);
 void queue_handle_delete(const struct route_call *c);
+
+/* Checks the names in a body that has these fields, and in its object of options. */
+[[nodiscard]] bool configure_screen(struct json_value body, struct json_value options,
+                                    const struct json_field *fields, size_t count, struct err *err);
+
+/* The fields as a JSON object for SQL, which knows their names in one letter case only. */
+struct slice configure_body(struct request *r, const struct json_field *fields, size_t count);
 
 /* What configure_report() reads from the results of configure_v2. $1 is the queue. */
 #define CONFIGURE_COLUMNS                                                                          \

@@ -24,8 +24,7 @@
 --             A profile supplies other defaults. When it changes, options at their old default take
 --             the new one.
 --             A job queue of 0.4.0 keeps that release's profile until a call turns spread off.
---             A protected queue keeps its options, unless an admin sends override. That may stand
---             among the options too, because the client libraries can send nothing beside them.
+--             A protected queue keeps its options, unless an admin sends override.
 -- Tables:     queues (insert, update), queue_changes (insert), group_usage (read), those of
 --             configure_loss_check_v1 and reader_configured_v1
 -- Locks, in order: those of reader_lock_v1, the queues row FOR UPDATE, those of
@@ -49,8 +48,6 @@ declare
         when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
         else p_body
     end;
-    c_override constant boolean :=
-        array[lower(p_body ->> 'override'), lower(v_options ->> 'override')] && '{true,yes,on,1}';
     c_title constant text := format('queue "%s"', left(queen.name_plain_v1(p_queue), 48));
     v_old jsonb;
     v_new jsonb;
@@ -67,6 +64,7 @@ declare
     v_dormant boolean;
     v_id uuid;
     v_is_new boolean;
+    v_refusal text;
 begin
     -- 1. Refuse an unknown mode, and wait for other changes of reading queues.
     if v_mode not in ('merge', 'replace', 'create') then
@@ -167,17 +165,10 @@ begin
         where not (v_new -> spec.col <@ (v_old -> spec.col)
                    and v_new -> spec.col @> (v_old -> spec.col))
     );
-    if v_old -> 'protected' = 'true' and not (c_override and p_admin) then
+    v_refusal := queen.configure_refusal_v1(v_old_row, p_body, p_admin, changed);
+    if v_refusal is not null then
         if changed <> '{}' then
-            warnings := jsonb_build_array(
-                format(
-                    '%s is protected and was not changed: %s; the call differs in %s',
-                    c_title,
-                    case
-                        when c_override then 'override needs the admin role'
-                        else 'an admin must send "override":true'
-                    end,
-                    array_to_string(changed, ', ')));
+            warnings := jsonb_build_array(v_refusal);
         end if;
         v_new := v_old;
         v_new_row := v_old_row;
@@ -260,23 +251,6 @@ begin
                         else 'retentionBytes would then delete unconsumed messages'
                     end);
     end if;
-    -- A group keeps only the deliveries of its current window, because a longer record would cost
-    -- every pop.
-    if (v_new -> 'rate_limit' ->> 'perSeconds')::int > (v_old -> 'rate_limit' ->> 'perSeconds')::int
-        and exists (
-            select
-            from queen.group_usage
-            where group_usage.queue_id = v_id and group_usage.spent <> '{}'
-        )
-    then
-        warnings := warnings
-            || to_jsonb(
-                format(
-                    'rateLimit has a longer period now, but deliveries from more than %s s ago '
-                    'may not count: during the next %s s, a group can receive up to %s more '
-                    'messages',
-                    v_old -> 'rate_limit' ->> 'perSeconds', v_new -> 'rate_limit' ->> 'perSeconds',
-                    v_new -> 'rate_limit' ->> 'messages'));
-    end if;
+    warnings := warnings || queen.configure_rate_warnings_v1(v_old_row, v_new_row);
 end
 $$;

@@ -20,10 +20,6 @@ create or replace function queen.guarded_configure_v1(
 language plpgsql
 as $$
 declare
-    -- The warnings of configure_v2 about an option that was not applied.
-    c_ignored constant text :=
-        '^option .* (was ignored|is stored but has no effect)|^[[:alnum:]_]+ stays '
-        '|^queue .* is protected and was not changed';
     c_needs_from constant text := '^option ([A-Za-z]+) was ignored, because it needs from';
     v_lost text;
 begin
@@ -41,17 +37,7 @@ begin
             using errcode = case v_lost when 'where' then '22R05' else '22023' end;
     end if;
 
-    select warning
-    into v_lost
-    from jsonb_array_elements_text(warnings) as warning
-    where p_strict and warning ~ c_ignored
-    limit 1;
-    if found then
-        raise exception using
-            errcode = '22I01',
-            message = 'Prefer: handling=strict makes this warning an error, and nothing was '
-                || 'changed: ' || v_lost;
-    end if;
+    perform queen.configure_strict_check_v1(warnings) where p_strict;
     answer := queen.configure_catching_up_v1(answer);
 end
 $$;

@@ -17,12 +17,7 @@ as $$
                 json_build_object(
                     'name', o.option,
                     'type', case o.type when 'sources' then 'string' else o.type end,
-                    'default', coalesce(
-                        case o.type
-                            when 'integer' then to_jsonb(setting::int)
-                            else to_jsonb(setting)
-                        end,
-                        o.unset_value, o.default_value)),
+                    'default', queen.option_unset_v1(o)),
                 json_strip_nulls(
                     json_build_object(
                         'format', case o.type when 'sources' then o.type end,
@@ -33,12 +28,13 @@ as $$
                         'fields', o.fields,
                         'optional', o.default_value = 'null',
                         'keptByReplace', o.is_kept,
+                        'perGroup', nullif(o.per_group, false),
                         'hasEffect', not o.is_unused,
                         'jobsDefault', queen.profile_defaults_v1('jobs') -> o.col,
                         'needsOption', o.needs_option,
                         'section', o.section,
                         'description', o.description)))
             order by o.place))::text
-    from queen.queue_options_v1() as o, queen.host_default_v1(o.col) as setting
+    from queen.queue_options_v1() as o
     where o.type <> 'object';
 $$;

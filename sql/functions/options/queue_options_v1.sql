@@ -11,6 +11,7 @@
 --             fields         the integers that a rate consists of
 --             is_label       it may stand beside the options object, and a dotted queue name supplies its default
 --             is_kept        mode "replace" leaves it as it is
+--             per_group      a consumer group may have its own value (queue_for_group_v1)
 --             needs_option   it has no effect until this other option is true
 --             is_unused      it is stored for the sake of existing clients and has no effect; instead says what does
 -- Tables:     none
@@ -19,14 +20,14 @@ create or replace function queen.queue_options_v1()
 returns table (option text, col text, type text, default_value jsonb, unset_value jsonb, low bigint, high bigint,
                unit text, refuse boolean, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
                needs_option text, is_unused boolean, instead text, section text, description text,
-               place bigint)
+               place bigint, per_group boolean)
 language sql immutable
 as $$
     select o ->> 'option', o ->> 'col', o ->> 'type', coalesce(o -> 'default', 'null'), o -> 'unset',
            (o ->> 'low')::bigint, coalesce((o ->> 'high')::bigint, case when o ? 'low' then 2147483647 end),
            o ->> 'unit', o ? 'refuse', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
            o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
-           o ->> 'description', place
+           o ->> 'description', place, o ? 'per_group'
     from jsonb_array_elements('[
         {"option": "profile", "col": "profile", "section": "Delivery",
          "type": "choice", "unset": "none", "choices": ["none", "jobs"], "is_kept": true,
@@ -37,7 +38,7 @@ as $$
         {"option": "spread", "col": "spread", "section": "Delivery",
          "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions", "refuse": true,
          "description": "Messages for the partition Default are spread over this many partitions; 0 turns that off."},
-        {"option": "leaseTime", "col": "lease_time", "section": "Delivery",
+        {"option": "leaseTime", "col": "lease_time", "section": "Delivery", "per_group": true,
          "type": "integer", "default": 300, "low": 1, "unit": "seconds",
          "description": "An unacknowledged batch is delivered again after this time."},
         {"option": "delayedProcessing", "col": "delayed_processing", "section": "Delivery",
@@ -53,34 +54,34 @@ as $$
         {"option": "paused", "col": "paused", "section": "Limits",
          "type": "boolean", "unset": false, "is_kept": true,
          "description": "No group receives messages, while pushes and acks continue."},
-        {"option": "maxConcurrency", "col": "max_concurrency", "section": "Limits",
+        {"option": "maxConcurrency", "col": "max_concurrency", "section": "Limits", "per_group": true,
          "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "partitions", "refuse": true, "is_kept": true,
          "description": "Each group may lease this many partitions at once; 0 means no limit."},
-        {"option": "rateLimit", "col": "rate_limit", "section": "Limits",
+        {"option": "rateLimit", "col": "rate_limit", "section": "Limits", "per_group": true,
          "type": "rate", "is_kept": true,
          "fields": [{"name": "messages", "min": 1, "max": 1000000000, "unit": "messages"},
                     {"name": "perSeconds", "min": 1, "max": 86400, "unit": "seconds"}],
          "description": "Each group receives at most this many messages in the given time."},
 
-        {"option": "retryLimit", "col": "retry_limit", "section": "Failures",
+        {"option": "retryLimit", "col": "retry_limit", "section": "Failures", "per_group": true,
          "type": "integer", "default": 3, "low": 0, "unit": "retries",
          "description": "A failing message becomes a dead letter after this many redeliveries."},
-        {"option": "retryMode", "col": "retry_mode", "section": "Failures",
+        {"option": "retryMode", "col": "retry_mode", "section": "Failures", "per_group": true,
          "type": "choice", "unset": "inOrder", "choices": ["inOrder", "later"],
          "description": "A failed message holds up its partition, or steps aside and returns after retryDelay."},
-        {"option": "retryScope", "col": "retry_scope", "section": "Failures",
+        {"option": "retryScope", "col": "retry_scope", "section": "Failures", "per_group": true,
          "type": "choice", "unset": "batch", "choices": ["batch", "message"],
          "description": "retryLimit counts the failures of a whole batch, or those of each message."},
-        {"option": "retryDelay", "col": "retry_delay", "section": "Failures",
+        {"option": "retryDelay", "col": "retry_delay", "section": "Failures", "per_group": true,
          "type": "integer", "default": 1000, "low": 0, "unit": "milliseconds",
          "description": "A partition waits this long after a failure."},
-        {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures",
+        {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures", "per_group": true,
          "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true,
          "description": "Each further wait grows by this factor."},
-        {"option": "retryDelayMax", "col": "retry_delay_max", "section": "Failures",
+        {"option": "retryDelayMax", "col": "retry_delay_max", "section": "Failures", "per_group": true,
          "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds", "refuse": true,
          "description": "The wait after a failure stops growing at this length."},
-        {"option": "maxDeliveries", "col": "max_deliveries", "section": "Failures",
+        {"option": "maxDeliveries", "col": "max_deliveries", "section": "Failures", "per_group": true,
          "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "deliveries", "refuse": true,
          "description": "A message that crashes its consumer is set aside after this many expired leases; 0 means no limit."},
         {"option": "deadLetterQueue", "col": "dead_letter_queue", "section": "Failures",

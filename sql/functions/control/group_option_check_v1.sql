@@ -1,0 +1,25 @@
+-- group_option_check_v1: refuses an option that only a queue has.
+--
+-- Parameters: p_spec  its row of queue_options_v1
+-- Raises:     SQLSTATE 22023, with a text that starts with the option's name
+create or replace function queen.group_option_check_v1(p_spec record)
+returns void
+language plpgsql stable
+as $$
+begin
+    if p_spec.per_group then
+        return;
+    end if;
+    raise exception '% is no option of a group; %', p_spec.option,
+        case
+            when p_spec.option = 'paused' then 'use the routes or commands pause and resume'
+            else 'set it on the queue. A group has '
+                || (
+                    select string_agg(spec.option, ', ' order by spec.place)
+                    from queen.queue_options_v1() as spec
+                    where spec.per_group
+                )
+        end
+        using errcode = '22023';
+end
+$$;
