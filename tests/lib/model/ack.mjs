@@ -42,7 +42,7 @@ export function ack(cursor, lease, marks, { inTransaction = false } = {}) {
 /* A transaction goes on behind a message that has left. batch: null unless its lease is live. Returns the offsets of the dead letters. */
 function settleBehind(cursor, { marks }, failures, batch) {
     const { queue, next: from } = cursor;
-    const { retryLimit, retryScope, deadLetterQueue } = queue.options;
+    const { retryLimit, retryScope, deadLetterQueue } = cursor.flow.options;
     const statusAt = (place) => ['dlq', 'failed', 'retry', 'completed'].find((one) => marks.some(({ offset, status }) => offset === place && status === one));
     const hasRetries = (offset) => (retryScope === 'message' && offset !== failures.offset ? 0 : failures.count) < retryLimit;
     const offsets = marks.map(({ offset }) => offset).filter((offset) => offset >= from);
@@ -81,7 +81,7 @@ function holdForNack(cursor, { nack, next, marks }) {
         queue.saw('nack that nobody holds: beside another failure');
         return false;
     }
-    const { retryLimit, retryScope } = queue.options;
+    const { retryLimit, retryScope } = cursor.flow.options;
     const used = retryScope === 'message' && failures.offset !== nack.offset ? 0 : failures.count;
     const ends = nack.status === 'dlq' || (nack.status === 'failed' && used >= retryLimit);
     if (ends && nack.offset > Math.max(next, cursor.log.start) && !(nack.offset < batch?.end)) {

@@ -3,11 +3,13 @@ import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
 import { FLOW_KEY_WEIGHTS, JOB_WEIGHTS } from './jobs/walk.mjs';
 import { KINDS } from './lists/queues.mjs';
 import { LIST_WEIGHTS } from './lists/walk.mjs';
+import { RULE_NAMES } from './steps_group.mjs';
 import { TRUNCATION_VARIANT } from './steps_truncate.mjs';
 import { SUBSCRIPTION_WEIGHTS } from './subscriptions/walk.mjs';
 import { FLOW_WEIGHTS, WEIGHTS } from './walk.mjs';
 
 const HOLDS = ['paused', 'group_paused', 'max_concurrency', 'rate_limit'];
+const OWN_OPTIONS = [...RULE_NAMES, 'maxConcurrency', 'rateLimit', 'inherited again'];
 
 const CASES = {
     step: Object.keys({ ...WEIGHTS, ...FLOW_WEIGHTS }),
@@ -18,6 +20,8 @@ const CASES = {
     rateLimit: ['batch cut', 'part of the window passed', 'all of the window passed'],
     race: ['for places', 'for messages'],
     'pop of several partitions': ['cut by maxConcurrency', 'cut by rateLimit'],
+    'own option': OWN_OPTIONS,
+    'own limit lifted': ['max_concurrency', 'rate_limit'],
     create: ['kept a pause or limit'],
     schedule: [
         'created', 'unchanged', 'new payload', 'new timing', 'not due', 'tick', 'one tick for several', 'tick with a duplicate id', 'tick into a paused queue',
@@ -64,6 +68,7 @@ const TRUNCATION_CASES = {
 
 const JOB_CASES = {
     step: Object.keys({ ...JOB_WEIGHTS, ...FLOW_KEY_WEIGHTS }),
+    'own option': [...OWN_OPTIONS, 'retryMode'],
     'flow added': ['by a push', 'in a transaction', 'from SQL'],
     'flow held': ['by its limit', 'by a cooldown', 'by other jobs', 'by a failure', 'by a delayed step'],
     'flow released': ['with only a key', 'into a place', 'after completed', 'after ended'].flatMap((how) => [how, `${how}, later`]),

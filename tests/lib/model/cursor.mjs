@@ -70,12 +70,12 @@ export class Cursor {
 
     /* Whether maxDeliveries may limit the next pop to one message. */
     get suspectsPoison() {
-        return this.queue.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
+        return this.flow.options.maxDeliveries > 0 && this.state === 'ready' && (this.batch !== null || this.head < this.expiries.singlyUntil);
     }
 
     /* Returns {messages}, each with its attempt, or null if there is nothing to deliver. */
     pop(lease, parameters) {
-        const { batch: size, autoAck, leaseSeconds = this.queue.options.leaseTime } = parameters;
+        const { batch: size, autoAck, leaseSeconds = this.flow.options.leaseTime } = parameters;
         this.queue.saw(`pop: ${this.heldState}`);
         if (this.heldState !== 'ready') return null;
         const from = this.head;
@@ -114,7 +114,7 @@ export class Cursor {
 
     /* Returns whether the head has used up maxDeliveries. */
     #countExpiry(size) {
-        const { head, batch, queue: { options: { maxDeliveries } } } = this;
+        const { head, batch, flow: { options: { maxDeliveries } } } = this;
         if (maxDeliveries === 0) return false;
         let { count, alone, singlyUntil } = this.expiries;
         if (head !== this.expiries.head) count = alone = 0;
@@ -168,7 +168,7 @@ export class Cursor {
 
     /* Returns whether the message became a dead letter. */
     nack(offset, status) {
-        const { retryLimit, retryScope, deadLetterQueue } = this.queue.options;
+        const { retryLimit, retryScope, deadLetterQueue } = this.flow.options;
         if (status === 'dlq') return this.#giveUp(offset, true);
         if (status === 'failed') {
             const restarts = retryScope === 'message' && offset !== this.failures.offset;
@@ -188,7 +188,7 @@ export class Cursor {
     }
 
     #pause(retriesUsed) {
-        const { retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
+        const { retryDelay, retryBackoff, retryDelayMax } = this.flow.options;
         const pause = Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax);
         if (pause > retryDelay) this.queue.saw('retry: pause grew');
         return pause / 1000;

@@ -1,7 +1,8 @@
-// The model of what holds back one group's pops: pauses, maxConcurrency and rateLimit.
+// The model of what holds back one group's pops: pauses, maxConcurrency and rateLimit. It also has the group's options.
 
 export class Flow {
     paused = false;
+    own = {}; // the options in which the group differs from its queue
     spent = []; // {at, count} for each delivery under a rateLimit
     expiredUnread = 0; // the messages that age limits have deleted before the group had finished them
 
@@ -9,14 +10,18 @@ export class Flow {
         Object.assign(this, { queue, group });
     }
 
+    get options() {
+        return { ...this.queue.options, ...this.own };
+    }
+
     /* How many more partitions or jobs the group may lease. */
     get places() {
-        return (this.queue.options.maxConcurrency || Infinity) - this.queue.cursorsOf(this.group).reduce((sum, { placesTaken }) => sum + placesTaken, 0);
+        return (this.options.maxConcurrency || Infinity) - this.queue.cursorsOf(this.group).reduce((sum, { placesTaken }) => sum + placesTaken, 0);
     }
 
     /* How many more messages the group may receive. */
     get room() {
-        const { rateLimit } = this.queue.options;
+        const { rateLimit } = this.options;
         return rateLimit ? this.#recent().reduce((room, { count }) => room - count, rateLimit.messages) : Infinity;
     }
 
@@ -36,13 +41,13 @@ export class Flow {
     }
 
     spend(count) {
-        if (!this.queue.options.rateLimit) return;
+        if (!this.options.rateLimit) return;
         const recent = this.#recent();
         if (recent.length < this.spent.length) this.queue.saw(`rateLimit: ${recent.length > 0 ? 'part' : 'all'} of the window passed`);
         this.spent = [...recent, { at: this.queue.now, count }];
     }
 
     #recent() {
-        return this.spent.filter(({ at }) => this.queue.now - at < this.queue.options.rateLimit.perSeconds);
+        return this.spent.filter(({ at }) => this.queue.now - at < this.options.rateLimit.perSeconds);
     }
 }

@@ -1,6 +1,7 @@
 // The steps that pause and limit groups, and the pops that wait or compete for room.
 import { someLimits } from './options.mjs';
 import { claim, expectClaims, partitionPath, popTarget, push, queuePath, receive, WAIT } from './steps_deliver.mjs';
+import { limitGroup, setOwnOptions } from './steps_group.mjs';
 import { expectBacklogs } from './steps_operate.mjs';
 import { sendAcks } from './steps_settle.mjs';
 
@@ -22,7 +23,11 @@ async function setPaused(t, flow, paused) {
 }
 
 function lift(t, flow) {
-    return flow.hold === 'group_paused' ? setPaused(t, flow, false) : configure(t, LIFTED[flow.hold]);
+    if (flow.hold === 'group_paused') return setPaused(t, flow, false);
+    const lifted = LIFTED[flow.hold];
+    if (!Object.keys(lifted).some((name) => name in flow.own)) return configure(t, lifted);
+    t.model.saw(`own limit lifted: ${flow.hold}`);
+    return setOwnOptions(t, flow, lifted);
 }
 
 export const pauseQueue = (t) => configure(t, { paused: true });
@@ -43,7 +48,10 @@ export function create(t) {
 
 export async function liftEverything(t) {
     await configure(t, Object.assign({}, ...Object.values(LIFTED)));
-    for (const flow of t.model.flows) await setPaused(t, flow, false);
+    for (const flow of t.model.flows) {
+        await setPaused(t, flow, false);
+        await setOwnOptions(t, flow, { ...LIFTED.max_concurrency, ...LIFTED.rate_limit });
+    }
 }
 
 async function onSomeHost(t, step) {
@@ -64,7 +72,7 @@ const someDrainedCursor = (t) => t.random.pick(freeCursors(t).filter(({ state })
 export const serveWaitingPoll = (t) => pushToPoll(t, t.random.pick(freeCursors(t).filter(({ flow }) => flow.hold)) ?? someDrainedCursor(t));
 
 /* The poll's worker may still believe that nothing holds the group. */
-export const holdWaitingPoll = (t) => pushToPoll(t, someDrainedCursor(t), t.random.pick([pauseQueue, pauseGroup, limit, limit]));
+export const holdWaitingPoll = (t) => pushToPoll(t, someDrainedCursor(t), t.random.pick([pauseQueue, pauseGroup, limit, limit, limitGroup]));
 
 /* A push serves a waiting poll. If the group is held, the end of its last hold does. meanwhile: a step between the poll and the push. */
 async function pushToPoll(t, cursor, meanwhile) {
@@ -86,7 +94,7 @@ async function pushToPoll(t, cursor, meanwhile) {
 
 /* Consumers of single messages follow each other in a partition: each waits while the one before acks. */
 export async function followAcks(t) {
-    const cursor = someDrainedCursor(t), { maxConcurrency, rateLimit } = t.model.options;
+    const cursor = someDrainedCursor(t), { maxConcurrency, rateLimit } = cursor?.flow.options ?? {};
     if (!cursor || cursor.flow.hold || maxConcurrency || rateLimit || t.model.cursorsOf(cursor.group).some(({ state }) => state === 'ready')) return false;
     const parameters = { batch: 1, autopilot: t.random.chance(0.5) || undefined };
     const target = popTarget(queuePath(t), cursor.group, { ...parameters, ...WAIT });

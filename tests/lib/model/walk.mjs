@@ -9,6 +9,7 @@ import { HOUR, someOptions } from './options.mjs';
 import { QueueModel } from './queue.mjs';
 import * as deliver from './steps_deliver.mjs';
 import * as flow from './steps_flow.mjs';
+import { configureGroup, limitGroup } from './steps_group.mjs';
 import * as operate from './steps_operate.mjs';
 import * as schedule from './steps_schedule.mjs';
 import * as settle from './steps_settle.mjs';
@@ -19,12 +20,12 @@ export const WEIGHTS = {
     ack: 100, ackInTurn: 15, failHead: 20, nackUnheld: 20, lateAck: 30, transaction: 40, stepsInAnyOrder: 8, lateTransaction: 25, positions: 15,
     overtakenStep: 12, repeatLast: 30, repeatEarlier: 20, extend: 10, wrongTenant: 5,
     seek: 10, clear: 3, lookUp: 5, deadLetterHead: 10, replayMany: 8, replayOne: 6, inspect: 10, endLease: 5, removeGroup: 2,
-    serveWaitingPoll: 5, followAcks: 25, setTiming: 4, putAgain: 8, unschedule: 4,
+    serveWaitingPoll: 5, followAcks: 25, setTiming: 4, putAgain: 8, unschedule: 4, configureGroup: 8,
 };
 // Pauses and limits turn the fast paths off and leave fewer leases to settle, so only some tenants have them.
-export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 120 };
+export const FLOW_WEIGHTS = { pauseQueue: 8, pauseGroup: 12, resume: 30, limit: 35, limitGroup: 20, create: 8, serveWaitingPoll: 30, holdWaitingPoll: 20, contend: 120 };
 const SHARE_WITH_FLOW = 1 / 3;
-const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule };
+const STEPS = { ...deliver, ...settle, ...operate, ...flow, ...schedule, configureGroup, limitGroup };
 const LEFT_OUT = process.env.QUEEN_TEST_WITHOUT?.split(',') ?? [];
 export const stepNames = (weights) => Object.entries(weights).flatMap(([name, weight]) => Array(weight).fill(name)).filter((name) => !LEFT_OUT.includes(name));
 const PARTITIONS = ['p0', 'p1', 'p2'];

@@ -12,7 +12,7 @@ export class RetryCursor extends Cursor {
     }
 
     get ordersReplays() {
-        return this.queue.options.retryMode !== 'later';
+        return this.flow.options.retryMode !== 'later';
     }
 
     /* The message that is retrying without a row, because the partition pauses before it. */
@@ -65,7 +65,7 @@ export class RetryCursor extends Cursor {
         }
         const end = Math.min(...marks.filter(({ status, delaySeconds }) => status === 'retry' && !delaySeconds).map(({ offset }) => offset));
         const obeyed = marks.filter(({ offset }) => offset < end);
-        if (this.queue.options.retryMode !== 'later' || obeyed.every(({ status }) => status === 'completed')) return ack(this, lease, marks);
+        if (this.flow.options.retryMode !== 'later' || obeyed.every(({ status }) => status === 'completed')) return ack(this, lease, marks);
         const dead = this.#stepAside(lease, obeyed);
         return marks.map((mark) => ({ success: true, dlq: dead.includes(mark) }));
     }

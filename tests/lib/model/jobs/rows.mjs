@@ -74,7 +74,7 @@ export class Rows {
 
     /* Those that a pop files as dead letters instead of delivering them. */
     get exhausted() {
-        const { maxDeliveries } = this.queue.options;
+        const { maxDeliveries } = this.cursor.flow.options;
         return this.servable.filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
     }
 
@@ -146,7 +146,7 @@ export class Rows {
         }
         this.record(row, { retry: 'postponed', dlq: 'failed' }[status] ?? status, { error, result });
         this.queue.saw(`settled: ${status}`);
-        const { retryLimit, deadLetterQueue } = this.queue.options;
+        const { retryLimit, deadLetterQueue } = this.cursor.flow.options;
         const usedUp = status === 'failed' && row.failures >= retryLimit;
         if (usedUp) this.queue.saw(`retries used up: ${deadLetterQueue ? 'dead' : 'dropped'}`);
         if (status === 'dlq' || (usedUp && deadLetterQueue)) {
@@ -171,7 +171,7 @@ export class Rows {
     }
 
     #pause(retriesUsed) {
-        const { retryDelay, retryBackoff, retryDelayMax } = this.queue.options;
+        const { retryDelay, retryBackoff, retryDelayMax } = this.cursor.flow.options;
         return Math.min(retryDelay * retryBackoff ** retriesUsed, retryDelayMax) / 1000;
     }
 

@@ -57,7 +57,7 @@ export async function pop(t, group = t.random.pick(GROUPS), partition = t.random
     if (cursors[0].flow.hold && cursors.some(({ hasWork }) => hasWork)) model.saw(`pop held: ${cursors[0].flow.hold}`);
     if (cursors.some(({ log }) => model.isDelayed(log, log.end - 1))) model.saw('pop: a job is delayed');
 
-    const lease = { ...model.newLease(), id: received[0]?.leaseId, size, autoAck, seconds: model.options.leaseTime };
+    const lease = { ...model.newLease(), id: received[0]?.leaseId, size, autoAck, seconds: cursors[0].flow.options.leaseTime };
     for (const cursor of cursors) {
         const own = received.filter((m) => m.partition === cursor.log.name && isJobId(m.partitionId) === cursor instanceof JobCursor);
         if (own.length > 0) expectDelivery(t, cursor, lease, own);
@@ -97,8 +97,8 @@ function held({ cursor, lease, messages, isBatch }) {
 export const liveDeliveries = (t) => t.deliveries.filter((delivery) => held(delivery).length > 0);
 
 /* The other model knows neither the error nor the delay of a nack that stays in order. */
-function someMarks({ random, model }, { isBatch, cursor }, messages) {
-    const always = random.pick(messages), staysInOrder = isBatch && model.options.retryMode !== 'later';
+function someMarks({ random }, { isBatch, cursor }, messages) {
+    const always = random.pick(messages), staysInOrder = isBatch && cursor.flow.options.retryMode !== 'later';
     const marks = messages.filter((message) => message === always || random.chance(0.6)).map(({ offset, id, partitionId }) => {
         const status = random.pick(STATUSES);
         const delaySeconds = !staysInOrder && ['failed', 'retry'].includes(status) && random.chance(0.25) ? 1.5 * HOUR : undefined;

@@ -2,6 +2,7 @@
 import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
+import { RULE_NAMES, setOwnOptions, someChanges } from '../steps_group.mjs';
 import { expectLosses } from '../steps_operate.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { followReleases } from './releases.mjs';
@@ -28,6 +29,22 @@ export function changeRetryMode(t) {
     const retryMode = t.random.pick(['later', 'later', 'inOrder']);
     if (retryMode !== 'later') for (const { rows } of t.model.cursors.filter(({ log }) => log !== t.model.jobs)) rows.refuseMixedOrder();
     return configure(t, { retryMode });
+}
+
+/* The times are those of someJobOptions(). No maxDeliveries begins while an ordered batch is under way: the other model knows what follows. */
+export function configureGroup(t) {
+    const { random, model } = t, flow = random.pick(model.flows);
+    const values = {
+        leaseTime: random.pick([0.5, 1.5]) * HOUR, retryLimit: 1 + random.below(3), retryScope: 'message', retryMode: random.pick(['later', 'later', 'inOrder']),
+        retryDelay: random.pick([0, 500]) * HOUR, retryBackoff: random.pick([1, 3]), retryDelayMax: random.pick([500, 1500]) * HOUR,
+        maxDeliveries: model.options.deadLetterQueue ? random.below(3) : 0,
+    };
+    const changes = someChanges(t, values, [...RULE_NAMES, 'retryMode']), cursors = model.cursorsOf(flow.group);
+    if (cursors.some(({ batch }) => batch)) delete changes.maxDeliveries;
+    if ('retryMode' in changes && (changes.retryMode ?? model.options.retryMode) !== 'later') {
+        for (const { rows } of cursors.filter(({ log }) => log !== model.jobs)) rows.refuseMixedOrder();
+    }
+    return setOwnOptions(t, flow, changes);
 }
 
 /* Low limits, because a round has few deliveries. */
@@ -66,7 +83,7 @@ export async function removeGroup(t) {
 
 export async function endLease(t) {
     const { path, cursors } = someCursors(t, ['Default', 'named']);
-    if (t.model.options.maxDeliveries > 0 && cursors.some(({ batch }) => batch)) throw new Unspecified('a batch that a pop may give up unseen');
+    if (cursors.some(({ batch, flow }) => batch && flow.options.maxDeliveries > 0)) throw new Unspecified('a batch that a pop may give up unseen');
     t.expect(`end-lease ${path}`, (await t.call('POST', `${path}/end-lease`, {})).ended, cursors.filter((cursor) => cursor.endLease()).length > 0);
 }
 

@@ -4,6 +4,7 @@ import { sleep } from '../../wait.mjs';
 import { passHours } from '../../internals/clock.mjs';
 import { HOUR, someOptions } from '../options.mjs';
 import { liftEverything, pauseGroup, pauseQueue, resume } from '../steps_flow.mjs';
+import { limitGroup } from '../steps_group.mjs';
 import { GROUPS, Tenant } from '../tenant.mjs';
 import { killAndReplace, stepNames, takeStep, TENANT_HEADERS, together } from '../walk.mjs';
 import { pairsMet } from './pairs.mjs';
@@ -23,9 +24,10 @@ export const JOB_WEIGHTS = {
     changeLeaseScope: 3, changeRetryMode: 4, limit: 9, seek: 4, position: 8, clear: 2, removeGroup: 1, endLease: 4, replay: 6, inspect: 4,
     cancel: 7, run: 10, actOnRetries: 1, actOnScheduled: 5, countJobs: 8, reportProgress: 6, showHistory: 12, showRecord: 6,
     reuseId: 10, pushFromSql: 2, runDead: 4, pauseQueue: 1, pauseGroup: 2, resume: 20, wakePoll: 14, lookUp: 30, listStates: 8,
+    configureGroup: 8, limitGroup: 4,
 };
 export const FLOW_KEY_WEIGHTS = { pushFlow: 45, repeatFlow: 6, addAgain: 6, addWithAck: 12, advanceFlow: 30, actOnHeld: 8, moveHeld: 3, listHeld: 8, showFlow: 8 };
-const STEPS = { ...consume, ...flows, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, pauseGroup, pauseQueue, resume };
+const STEPS = { ...consume, ...flows, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, limitGroup, pauseGroup, pauseQueue, resume };
 const REMOVING_STEPS = ['cancel', 'actOnRetries', 'seek', 'position', 'clear'];
 const STEPS_IN_ROUND = 30;
 const HOURS_AFTER_ROUND = [1, 1, 2, 1, 1, 1, 5, 1, 1, 2, 26];
@@ -93,8 +95,8 @@ class JobWalk {
     async endRound(hours) {
         await followReleases(this.t);
         await operate.settleBeforeDeletion(this.t);
-        if (this.t.model.options.maxDeliveries === 0) return;
-        for (const batch of consume.liveDeliveries(this.t).filter(({ isBatch }) => isBatch)) await consume.extend(this.t, batch, hours + 0.5);
+        const batches = consume.liveDeliveries(this.t).filter(({ isBatch, cursor }) => isBatch && cursor.flow.options.maxDeliveries > 0);
+        for (const batch of batches) await consume.extend(this.t, batch, hours + 0.5);
     }
 
     async pass(hours) {
