@@ -115,15 +115,18 @@ export class Cursor {
     /* Returns whether the head has used up maxDeliveries. */
     #countExpiry(size) {
         const { head, batch, flow: { options: { maxDeliveries } } } = this;
-        if (maxDeliveries === 0) return false;
         let { count, alone, singlyUntil } = this.expiries;
         if (head !== this.expiries.head) count = alone = 0;
+        if (maxDeliveries === 0) {
+            this.expiries = { ...NO_EXPIRIES, head, count: batch?.end > head ? count + 1 : count }; // a later limit starts from this count
+            return false;
+        }
         if (batch?.end > head) {
             if (batch.end - batch.from === 1 && (size === 1 || head < singlyUntil)) alone++;
             if (++count >= maxDeliveries) singlyUntil = Math.max(singlyUntil, batch.end);
         }
         this.expiries = { head, count, alone, singlyUntil };
-        return alone >= maxDeliveries;
+        return alone >= maxDeliveries && head < singlyUntil;
     }
 
     isolateBatch() {

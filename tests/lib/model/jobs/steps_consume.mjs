@@ -97,7 +97,7 @@ function held({ cursor, lease, messages, isBatch }) {
 export const liveDeliveries = (t) => t.deliveries.filter((delivery) => held(delivery).length > 0);
 
 /* The other model knows neither the error nor the delay of a nack that stays in order. */
-function someMarks({ random }, { isBatch, cursor }, messages) {
+function someMarks({ random, model }, { isBatch, cursor }, messages) {
     const always = random.pick(messages), staysInOrder = isBatch && cursor.flow.options.retryMode !== 'later';
     const marks = messages.filter((message) => message === always || random.chance(0.6)).map(({ offset, id, partitionId }) => {
         const status = random.pick(STATUSES);
