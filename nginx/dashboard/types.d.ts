@@ -62,6 +62,7 @@ declare namespace Api {
         schedules: { count: number; capped: boolean; paused: number; nextAt: string | null; overdue: number };
     }
     interface WhyGroup {
+        ownOptions?: Record<string, unknown>;
         name: string; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
         paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean; awaitsFirstPop?: boolean;
     }

@@ -66,6 +66,20 @@ static void why_print_pause(struct arena *arena, const struct options *options,
     suggest(options, "  To continue:", (struct suggestion){.command = "resume", .group = name});
 }
 
+static void why_print_own_options(struct arena *arena, struct json_value group)
+{
+    if (!answer_has(group, "ownOptions"))
+        return;
+    const char *list = "";
+    struct json_value key, value;
+    struct json_iter own = json_iterate(answer_get(group, "ownOptions"));
+    while (json_next_member(&own, &key, &value))
+        list = answer_format(arena, "%s %s=%s", list,
+                             arena_cstr(arena, json_string_bytes(key, arena)),
+                             answer_compact(arena, value));
+    terminal_print("%s has options of its own:%s", why_subject(arena, group), list);
+}
+
 static void why_print_limits(struct json_value why)
 {
     if (answer_has(why, "maxConcurrency"))
@@ -158,6 +172,7 @@ static void why_print_groups(struct arena *arena, const struct options *options,
     else if (answer_int(why, "total") == 0)
         terminal_print("No selected partition has pending messages.");
     for (struct json_value group; json_next(&groups, &group);) {
+        why_print_own_options(arena, group);
         why_print_pause(arena, options, group);
         why_print_holder(arena, options, group);
     }

@@ -60,6 +60,35 @@ static void cursor_print_facts(struct arena *arena, struct json_value cursor)
             terminal_print("  %-9s until %s", waits[i][0], answer_text(arena, cursor, waits[i][1]));
 }
 
+static struct json_value cursor_own_options(struct arena *arena, struct json_value why,
+                                            const char *name)
+{
+    struct json_value group;
+    for (struct json_iter groups = answer_each(why, "groups"); json_next(&groups, &group);)
+        if (slice_is(json_string_bytes(answer_get(group, "name"), arena), name))
+            return answer_get(group, "ownOptions");
+    return (struct json_value){0};
+}
+
+/* Spells out the command of a remedy that names some of the group's own options. */
+static void cursor_suggest_own(struct arena *arena, const struct options *options,
+                               struct json_value cursor, struct json_value own)
+{
+    if (own.type != JSON_OBJECT)
+        return;
+    const char *remedy = answer_text(arena, cursor, "remedy");
+    struct json_value key, value;
+    for (struct json_iter it = json_iterate(own); json_next_member(&it, &key, &value);) {
+        const char *name = arena_cstr(arena, json_string_bytes(key, arena));
+        const char *argument = answer_format(arena, "%s=VALUE", name);
+        if (strstr(remedy, argument) != NULL)
+            suggest(options, "  set it:  ",
+                    (struct suggestion){.command = "configure",
+                                        .group = answer_text(arena, cursor, "consumerGroup"),
+                                        .argument = argument});
+    }
+}
+
 static void cursor_print_commands(struct arena *arena, const struct options *options,
                                   struct json_value why, struct json_value cursor)
 {
@@ -72,9 +101,15 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
     /* A partition's name does not tell dlq add which of its retries is meant. */
     bool head_fails = answer_int(cursor, "attempts") > 0 && strcmp(kind, "retry") != 0 &&
                       why_cursor_doubt(arena, cursor) == NULL;
-    if (loops && !answer_has(why, "maxDeliveries"))
+    struct json_value own = cursor_own_options(arena, why, group);
+    bool has_own_limit = answer_has(own, "maxDeliveries");
+    if (loops && answer_int(has_own_limit ? own : why, "maxDeliveries") == 0)
         suggest(options, "  fix it:  ",
-                (struct suggestion){.command = "configure", .argument = "maxDeliveries=2"});
+                (struct suggestion){.command = "configure",
+                                    .group = has_own_limit ? group : NULL,
+                                    .argument = "maxDeliveries=2"});
+    else
+        cursor_suggest_own(arena, options, cursor, own);
     /* In a loop, the consumer may have leased the head again before the command runs. */
     if (head_fails && (loops || !leased))
         suggest(options, "  skip it: ",

@@ -28,8 +28,10 @@ function remedies({ queue, why, configurable }, cursor) {
     const seekButton = jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition));
     if (cursor.reader !== undefined) return buttons(readerLink(cursor), seekButton);
     const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
+    const inheritsLimit = why.groups.find(({ name }) => name === cursor.consumerGroup)?.ownOptions?.maxDeliveries === undefined;
     return buttons(
-        configurable && cursor.state === 'crash_loop' && !why.maxDeliveries && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
+        configurable && cursor.state === 'crash_loop' && inheritsLimit && !why.maxDeliveries
+            && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
         id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
         seekButton);
@@ -83,12 +85,12 @@ function extent({ pending, groups }) {
 
 /** @param {Context} context @param {Api.Cursor[]} cursors those of one cause @param {boolean} paged the pager leads to its other entries */
 function causeCard(context, cursors, paged) {
-    const [{ cause, state, explanation, remedy }] = cursors;
+    const [{ cause, state, explanation }] = cursors;
     const whole = context.why.causes.find((entry) => entry.cause === cause);
     return el('section', 'cause',
         el('h2', '', badge(state), whole && extent(whole)),
         el('p', '', explanation),
-        el('p', 'muted', remedy),
+        [...new Set(cursors.map(({ remedy }) => remedy))].map((remedy) => el('p', 'muted', remedy)),
         cursors.map((cursor) => cursorReport(context, cursor)),
         !paged && whole && whole.total > cursors.length
             && el('p', 'cause-rest', causeLink(`Show all ${number(whole.total)} with this cause`, whole.cause)));

@@ -416,7 +416,10 @@ begin
                                            else queen.group_reader_json_v1(
                                                v_queue.id, by_group.consumer_group)
                                        end),
-                                   queen.group_losses_json_v1(v_queue.id, by_group.consumer_group))
+                                   queen.json_join_v1(
+                                       queen.group_losses_json_v1(
+                                           v_queue.id, by_group.consumer_group),
+                                       queen.group_own_json_v1(v_queue, by_group.consumer_group)))
                                order by by_group.pending desc, by_group.consumer_group),
                            '[]')
                        from by_group
