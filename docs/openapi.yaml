@@ -1285,6 +1285,7 @@ paths:
                   task: {type: string}
                   storage: {type: string}
                   options: {$ref: '#/components/schemas/QueueOptions'}
+                  groupOptions: {$ref: '#/components/schemas/OwnOptionsByGroup'}
                   pausedGroups: {type: array, items: {type: string}, description: Present if the call lifts the pause of the queue and these groups stay paused.}
                   route:
                     type: object
@@ -1475,6 +1476,7 @@ paths:
                   held: {$ref: '#/components/schemas/HeldCount'}
                   totals: {$ref: '#/components/schemas/MessageCounts'}
                   retainedBytes: {$ref: '#/components/schemas/RetainedBytes'}
+                  groupOptions: {$ref: '#/components/schemas/OwnOptionsByGroup'}
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
                   route: {$ref: '#/components/schemas/QueueRoute'}
                   routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
@@ -1739,6 +1741,7 @@ paths:
                         redeliveredIfRemoved: {type: integer}
                         skippedIfRemoved: {type: integer}
                         removalExact: {type: boolean, description: False if redeliveredIfRemoved is an upper bound.}
+                        ownOptions: {type: object, description: 'The options in which the group differs from its queue, if it has any.'}
                   total: {type: integer}
                   causes:
                     type: array
@@ -6374,6 +6377,7 @@ components:
                   properties:
                     options: {$ref: '#/components/schemas/QueueOptions'}
                     consumerGroups: {type: array, items: {type: string}, description: From the oldest to the newest}
+                    groupOptions: {$ref: '#/components/schemas/OwnOptionsByGroup'}
     NotFound:
       description: It does not exist.
       headers:
@@ -6449,6 +6453,7 @@ components:
       description: The message's offset, which tells it from others with the same id. If the message there has another id, or is no longer on record, it is ignored with a warning.
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
+    OwnOptionsByGroup: {type: object, additionalProperties: {type: object}, description: 'The own options of each group, by its name. Absent if no group has any.'}
     RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a single replay into a queue with retentionKeepLast gets a warning.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}

@@ -106,8 +106,8 @@ void setup_receive_options(struct dispatch *dispatch, const struct call *call)
 void setup_receive_groups(const struct call *call)
 {
     struct source *source = call->search.source;
-    source->asked = true;
-    source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
+    source->asked = !source->lacks_own_options;
+    source->read_due_ms = source->asked ? clock_mono_ms() + SOURCE_READ_MS : 0;
     if (call->result != CONSUMER_DONE && source->group == NULL)
         setup_fail(source, call);
     else if (call->result != CONSUMER_DONE)

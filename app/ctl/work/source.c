@@ -57,6 +57,28 @@ void source_doubt_name(const struct source *source)
         report_note("warning: the queue name \"%s\" has %s", source->name, doubt);
 }
 
+/* The group's own options if they have this one, or else the queue's. */
+static struct json_value source_options_with(const struct source *source, struct json_value queue,
+                                             const char *option)
+{
+    struct json_value holder = answer_get(queue, "options"), name, own;
+    if (source->group == NULL || !answer_has(queue, "groupOptions"))
+        return holder;
+    struct arena arena = {0};
+    struct json_iter groups = json_iterate(answer_get(queue, "groupOptions"));
+    while (json_next_member(&groups, &name, &own))
+        if (slice_is(json_string_bytes(name, &arena), source->group) && answer_has(own, option))
+            holder = own;
+    arena_free(&arena);
+    return holder;
+}
+
+static int64_t source_number(const struct source *source, struct json_value queue,
+                             const char *option)
+{
+    return answer_int(source_options_with(source, queue, option), option);
+}
+
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
 {
     if (client->exit_code == CTL_NOT_FOUND && !source->missing) {
@@ -70,8 +92,8 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     source->troubled = false;
     source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
     struct json_value options = answer_get(client->answer, "options");
-    int64_t lease_s = answer_int(options, "leaseTime");
-    int64_t delay_ms = answer_int(options, "retryDelayMax");
+    int64_t lease_s = source_number(source, client->answer, "leaseTime");
+    int64_t delay_ms = source_number(source, client->answer, "retryDelayMax");
     if (lease_s <= 0)
         return;
     source->known = true;
@@ -80,10 +102,11 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     source->delay_max_s = delay_ms > 0 ? (delay_ms - 1) / SECOND_MS + 1 : DELAY_MAX_DEFAULT_S;
     source->leases_jobs = slice_is(answer_get(options, "leaseScope").raw, "\"message\"") &&
                           answer_int(options, "spread") == 0;
-    source->rate_limited = answer_has(options, "rateLimit");
+    source->rate_limited = answer_has(source_options_with(source, client->answer, "rateLimit"), "rateLimit.messages");
     source->paused = answer_is_true(options, "paused");
     source->priority = answer_int(options, "priority");
-    source->max_deliveries = answer_int(options, "maxDeliveries");
+    source->max_deliveries = source_number(source, client->answer, "maxDeliveries");
+    source->lacks_own_options = source->group == NULL && answer_has(client->answer, "groupOptions");
 }
 
 void source_ask_again(struct source *source, uint64_t at_ms)

@@ -19,6 +19,7 @@ struct source {
     int64_t lease_s;     /* a pop does not tell its lease's length, so the worker names it */
     int64_t delay_max_s; /* retryDelayMax */
     bool leases_jobs;    /* each message for Default has a lease of its own */
+    bool lacks_own_options; /* the options were read before the group was known */
     bool rate_limited;   /* a pop may be empty although jobs are ready */
     bool paused;
     bool asked;           /* it has a group, and a read of its options has ended in any way */

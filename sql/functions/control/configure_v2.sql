@@ -215,6 +215,7 @@ begin
     if v_sent ? 'from' or v_new_row.reads_from is not null then
         answer := answer || jsonb_build_object('route', queen.reader_json_v1(v_new_row));
     end if;
+    answer := answer || coalesce(queen.queue_groups_own_json_v1(v_old_row)::jsonb, '{}');
 
     -- 7. Add the warnings.
     weakened := queen.configure_weakened_v1(v_old_row, v_new_row);

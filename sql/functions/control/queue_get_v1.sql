@@ -22,7 +22,7 @@ as $$
         'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(t.total, 0))),
         (select json_build_object('cleanup', c) from queen.queue_cleanup_json_v1(q, t.partitions) as c where c is not null)),
         queen.job_held_json_v1(q.name)),
-        queen.queue_route_json_v1(q))::text
+        queen.json_join_v1(queen.queue_route_json_v1(q), queen.queue_groups_own_json_v1(q)))::text
     from queen.queues q
     left join queen.queue_usage u on u.queue_id = q.id
     left join lateral (select * from queen.queue_load_v1(array[q.id])) as t on true

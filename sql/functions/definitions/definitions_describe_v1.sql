@@ -20,19 +20,21 @@ as $$
            coalesce(
                json_object_agg(
                    queen.name_plain_v1(q.name),
-                   json_build_object(
-                       'options', (
-                           select json_object_agg(o.option, c.columns -> o.col)
-                           from queen.queue_options_v1() as o
-                           where c.columns -> o.col <> 'null'
-                       ),
-                       'consumerGroups', array(
-                           select g.consumer_group
-                           from queen.job_groups_v1(q.id) as g
-                           left join queen.consumer_groups_metadata m
-                               on m.queue_id = q.id and m.consumer_group = g.consumer_group
-                           order by m.created_at, g.consumer_group
-                       ))),
+                   queen.json_extend_v1(
+                       json_build_object(
+                           'options', (
+                               select json_object_agg(o.option, c.columns -> o.col)
+                               from queen.queue_options_v1() as o
+                               where c.columns -> o.col <> 'null'
+                           ),
+                           'consumerGroups', array(
+                               select g.consumer_group
+                               from queen.job_groups_v1(q.id) as g
+                               left join queen.consumer_groups_metadata m
+                                   on m.queue_id = q.id and m.consumer_group = g.consumer_group
+                               order by m.created_at, g.consumer_group
+                           )),
+                       queen.queue_groups_own_json_v1(q))),
                '{}')::text,
            null, null, null::queen.schedules
     from queen.queues q, to_jsonb(q) as c (columns)

@@ -36,9 +36,21 @@ const ADVICE = 'check its name, or call createQueue first';
 /**
  * @typedef {object} Knowledge
  * @property {QueueOptions} [options] Absent if they could not be read.
+ * @property {GroupOptions} [groupOptions]
  * @property {string} [problem] Completes the warning "the queue NAME …".
  * @property {boolean} [warned]
  */
+
+/** @typedef {Record<string, QueueOptions>} GroupOptions The own options of each group that has any. */
+
+/**
+ * @param {Knowledge | undefined} knowledge
+ * @param {string} [group]
+ * @returns {QueueOptions}
+ */
+function optionsInForce({ options, groupOptions = {} } = {}, group = '') {
+    return { ...options, ...(Object.hasOwn(groupOptions, group) && groupOptions[group]) };
+}
 
 /** @param {QueueOptions} options */
 function holdsJobs(options) {
@@ -65,9 +77,9 @@ export function lookUpJob(broker, { queue, transactionId, partition = '', consum
  */
 export async function readQueue(broker, queue, limits) {
     const path = `${pathOf('resources/queues', queue)}?limit=1`;
-    const { options } = await broker.request('GET', path, undefined, limits);
-    if (holdsJobs(options)) return { options };
-    return { options, problem: `is not a job queue; ${ADVICE}` };
+    const { options, groupOptions } = await broker.request('GET', path, undefined, limits);
+    if (holdsJobs(options)) return { options, groupOptions };
+    return { options, groupOptions, problem: `is not a job queue; ${ADVICE}` };
 }
 
 export class Queues {
@@ -76,11 +88,8 @@ export class Queues {
     /** @type {Memory<{ until: number, knowledge: Promise<Knowledge> }>} */
     #known;
 
-    /**
-     * Each queue's options as they were last read, for a caller that cannot wait.
-     * @type {Memory<QueueOptions | undefined>}
-     */
-    latestOptions;
+    /** @type {Memory<Knowledge>} */
+    #latest;
 
     /**
      * @param {Broker} broker
@@ -89,7 +98,7 @@ export class Queues {
     constructor(broker, memory) {
         this.#broker = broker;
         this.#known = memory.section('queues');
-        this.latestOptions = memory.section('options');
+        this.#latest = memory.section('options');
     }
 
     /**
@@ -100,7 +109,7 @@ export class Queues {
      */
     async create(queue, wanted, broker = this.#broker) {
         checkNames(queue);
-        const { options } = await broker.request('POST', 'configure', {
+        const { options, groupOptions } = await broker.request('POST', 'configure', {
             queue,
             options: { profile: 'jobs', postponeByPush: false, ...wanted },
         });
@@ -110,16 +119,26 @@ export class Queues {
                     'check its options protected, leaseScope and spread',
             );
         }
-        this.remember(queue, options);
+        this.remember(queue, options, groupOptions);
     }
 
     /**
      * Takes options that another request has returned, which saves a look-up.
      * @param {string} queue
      * @param {QueueOptions} options
+     * @param {GroupOptions} [groupOptions]
      */
-    remember(queue, options) {
-        this.#keep(queue, Promise.resolve({ options }));
+    remember(queue, options, groupOptions) {
+        this.#keep(queue, Promise.resolve({ options, groupOptions }));
+    }
+
+    /**
+     * The options of a group as they were last read, for a caller that cannot wait.
+     * @param {string} queue
+     * @param {string} [group]
+     */
+    latestOptions(queue, group) {
+        return optionsInForce(this.#latest.get(queue), group);
     }
 
     /**
@@ -160,7 +179,7 @@ export class Queues {
      */
     async isLastAttempt(delivery) {
         const { queue, partition, deliveryAttempt } = delivery;
-        const { options = {} } = await this.#lookUp(queue);
+        const options = optionsInForce(await this.#lookUp(queue), delivery.consumerGroup);
         const isBeyondLimit = deliveryAttempt > (options.retryLimit ?? Infinity);
 
         // In a named partition, deliveryAttempt counts batches, so a retry can also have 1.
@@ -207,6 +226,6 @@ export class Queues {
      */
     #keep(queue, knowledge) {
         this.#known.set(queue, { until: performance.now() + KEEP_MS, knowledge });
-        knowledge.then(({ options }) => this.latestOptions.set(queue, options));
+        knowledge.then((known) => this.#latest.set(queue, known));
     }
 }

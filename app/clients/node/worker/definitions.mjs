@@ -10,7 +10,12 @@ import { toJson } from '../http/json.mjs';
  * @import { QueueWork } from './work_options.mjs'
  */
 
-/** @typedef {{ options: QueueOptions, consumerGroups: string[] }} QueueDescription */
+/**
+ * @typedef {object} QueueDescription
+ * @property {QueueOptions} options
+ * @property {string[]} consumerGroups
+ * @property {import('../client/queues.mjs').GroupOptions} [groupOptions]
+ */
 
 /**
  * @typedef {object} Sent

@@ -94,8 +94,8 @@ export class Preparation {
 
     /** @param {Sent} sent */
     #rememberOptions({ descriptions }) {
-        for (const [queue, { options }] of descriptions) {
-            this.#parts.queues.remember(queue, options);
+        for (const [queue, { options, groupOptions }] of descriptions) {
+            this.#parts.queues.remember(queue, options, groupOptions);
         }
     }
 

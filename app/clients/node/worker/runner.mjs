@@ -120,8 +120,8 @@ export class Runner {
 
     /** @param {Slot} slot */
     #admit({ message, attempt }) {
-        const queueOptions = this.#parts.queues.latestOptions.get(message.queue);
-        const delaySeconds = suspects.admit(message, queueOptions?.maxDeliveries);
+        const options = this.#parts.queues.latestOptions(message.queue, message.consumerGroup);
+        const delaySeconds = suspects.admit(message, options.maxDeliveries);
         if (delaySeconds === 0) return;
         attempt.stop('the job must run apart from another', { status: 'retry', delaySeconds });
     }

@@ -29,7 +29,7 @@ export class Source {
 
     /** Under a limit of the broker, a waiting job would use a place, or risk its only delivery. */
     get prefetchRate() {
-        const options = this.#queues.latestOptions.get(this.work.queue) ?? {};
+        const options = this.#queues.latestOptions(this.work.queue, this.consumerGroup);
         const isLimited =
             options.maxConcurrency || options.rateLimit || options.maxDeliveries === 1;
         if (isLimited) return Infinity;

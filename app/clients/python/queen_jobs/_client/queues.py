@@ -24,7 +24,15 @@ class Knowledge:
 
     options: dict[str, Any]
     problem: str | None = None  # Until it is logged.
+    group_options: dict[str, Any] = field(default_factory=dict)  # Each group's own, by its name.
     until: float = field(default_factory=lambda: time.monotonic() + KEEP_SECONDS)
+
+    @classmethod
+    def of(cls, description: dict[str, Any]) -> "Knowledge":
+        return cls(description["options"], group_options=description.get("groupOptions", {}))
+
+    def in_force(self, group: str | None) -> dict[str, Any]:
+        return {**self.options, **self.group_options.get(group or "", {})}
 
     def is_fresh(self) -> bool:
         return time.monotonic() < self.until
@@ -68,11 +76,11 @@ class Queues:
                 f"{queue} did not become a job queue; "
                 "check its options protected, leaseScope and spread"
             )
-        self.remember(queue, answer["options"])
+        self.remember(queue, answer)
 
-    def remember(self, queue: str, options: dict[str, Any]) -> None:
+    def remember(self, queue: str, description: dict[str, Any]) -> None:
         """Takes options that another request has returned, which saves a look-up."""
-        self._known[queue] = Knowledge(options)
+        self._known[queue] = Knowledge.of(description)
 
     async def prepare(self, queue: str) -> None:
         """Comes before a poll, which would create an ordered queue."""
@@ -112,13 +120,13 @@ class Queues:
         with suppress(RuntimeError):  # No thread starts while the interpreter shuts down.
             thread.start()
 
-    def known_options(self, queue: str) -> dict[str, Any]:
+    def known_options(self, queue: str, group: str | None) -> dict[str, Any]:
         known = self._known.get(queue)
-        return known.options if known else {}
+        return known.in_force(group) if known else {}
 
     async def is_last_attempt(self, delivery: Delivery) -> bool:
         """Whether a failure would make the job dead. A first delivery needs no request."""
-        options = (await self._look_up(delivery["queue"])).options
+        options = (await self._look_up(delivery["queue"])).in_force(delivery.get("consumerGroup"))
         # In a named partition, deliveryAttempt counts batches, so a retry can have 1.
         may_be_retry = delivery["deliveryAttempt"] > 1 or delivery["partition"] != "Default"
         if _holds_jobs(options) and may_be_retry:
@@ -138,7 +146,7 @@ class Queues:
             if known.is_fresh():
                 return known
             # The old options serve other callers meanwhile, and stay if the request fails.
-            self._known[queue] = Knowledge(known.options)
+            self._known[queue] = Knowledge(known.options, group_options=known.group_options)
         try:
             return await self._read(queue, LOOKUP_SECONDS)
         except Exception as error:
@@ -153,7 +161,7 @@ class Queues:
     async def _read(self, queue: str, seconds: float) -> Knowledge:
         path = path_of("resources/queues", queue)
         answer = await self._broker.request("GET", f"{path}?limit=1", seconds=seconds)
-        knowledge = Knowledge(answer["options"])
+        knowledge = Knowledge.of(answer)
         if not _holds_jobs(knowledge.options):
             knowledge.problem = "is not a job queue; check its name, or call create_queue first"
         self._known[queue] = knowledge

@@ -76,7 +76,7 @@ class Preparation:
 
     def _remember_options(self, sent: Sent) -> None:
         for queue, description in sent.descriptions.items():
-            self._queues.remember(queue, description["options"])
+            self._queues.remember(queue, description)
 
     async def _try_all(self) -> None:
         tasks = [source.work for source in self._unprepared if source.work.definition]

@@ -49,7 +49,9 @@ class Runner:
             slot.give_back()  # It must not stay among the suspects, which outlast this worker.
             return
         if slot.expiries:
-            options = self._queues.known_options(slot.message["queue"])
+            options = self._queues.known_options(
+                slot.message["queue"], slot.message.get("consumerGroup")
+            )
             self._state.suspects.admit(slot, options.get("maxDeliveries"))
         if not slot.outcome.done():
             self._local_queue.enqueue(slot, now_ms())

@@ -26,7 +26,7 @@ class Source:
 
         Under a limit of the broker, a waiting job would use a place, or risk its only delivery.
         """
-        options = self._queues.known_options(self.queue)
+        options = self._queues.known_options(self.queue, self.group)
         is_limited = (
             options.get("maxConcurrency")
             or options.get("rateLimit")
