@@ -48,6 +48,7 @@ declare
     c_most constant int := coalesce(p_most_bytes, 2147483647);
     v_retried int[] := '{}';    -- claims
     v_retry queen.served_segment;
+    v_limited boolean;
 begin
     if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
         where c.jobs_floor < v_now limit 1) then
@@ -167,8 +168,15 @@ begin
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
     if p_queues is null then
         return;
-    elsif (select true from unnest(p_queues) with ordinality as u (name, claim) join queen.queues q on q.name = u.name
-           where queen.claim_is_restricted_v1(row(q.*), p_groups[array_position(p_claims, u.claim::int)]) limit 1) then
+    end if;
+    -- Asking for each group is dearer, so it follows only if one has options.
+    v_limited := (select q.group_overrides is null from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
+                  where queen.claim_is_restricted_v1(row(q.*), null) or q.group_overrides ?| p_groups limit 1);
+    if not v_limited then
+        v_limited := (select true from unnest(p_claims, p_groups) as u (claim, name) join queen.queues q on q.name = p_queues[u.claim]
+                      where queen.claim_is_restricted_v1(row(q.*), u.name) limit 1);
+    end if;
+    if v_limited then
         return query
         select * from queen.log_pop_limited_v1(p_claims, p_partition_ids, p_groups, p_queues,
                                                (p_budgets, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, p_cut_bytes, p_chosen, null));

@@ -21,6 +21,17 @@ test('a receive gives one message by default and at most MaxNumberOfMessages, an
     assert.deepEqual(await q.receive(), []);
 });
 
+test('the options of the default group apply', async () => {
+    const q = await create();
+    await q.queen.post(`/api/v1/consumer-groups/__QUEUE_MODE__/queues/${q.name}/configure`, { options: { maxConcurrency: 1, leaseTime: 3 * HOUR } });
+    await q.send('a', 'b');
+    const received = await q.receive();
+    assert.deepEqual([bodies(received), await q.receive()], [['a'], []]);
+    assert.ok(Date.parse((await q.why()).partitions.find((entry) => entry.leasedUntil).leasedUntil) > Date.now() + 2 * HOUR * 1000);
+    await q.deleteAll(received);
+    assert.deepEqual(bodies(await q.receive()), ['b']);
+});
+
 test('bad input is refused, and receives nothing', async () => {
     const q = await create();
     await q.send('a');

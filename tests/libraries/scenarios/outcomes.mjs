@@ -9,6 +9,15 @@ export function outcomeScenarios(form) {
 
     const isNode = form.name === 'Node';
 
+    it("knows the last attempt by its group's own retryLimit", async (t) => {
+        const queue = await form.queue({ retryLimit: 0 });
+        await context.queen.post(`/api/v1/consumer-groups/__QUEUE_MODE__/queues/${queue}/configure`, { options: { retryLimit: 1 } });
+        const worker = form.worker(t, [queue]), [id] = await add(queue, ['fail']);
+        assert.equal((await ended(queue, id)).state, 'dead');
+        await stop(worker);
+        assert.deepEqual(worker.starts(), [`${id} 1 false`, `${id} 2 true`]);
+    });
+
     it('completes only the jobs whose function has finished, and outlasts them all', async (t) => {
         const queue = await form.queue({ retryLimit: 0 }), worker = form.worker(t, [queue]);
         const failing = ['fail', 'oddText', ...isNode ? ['circular', 'aggregate', 'foreignStack', 'inTimer', 'inMicrotask', 'inPromise', 'inStream']

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { query } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { resume } from '../steps_flow.mjs';
+import { setOwnOptions } from '../steps_group.mjs';
 import { GROUPS } from '../tenant.mjs';
 import { jobOfId, mayBeHidden, OPEN_STATES, stateOf } from './states.mjs';
 import { completeAll, isJobId, liveDeliveries, pop } from './steps_consume.mjs';
@@ -50,7 +51,8 @@ function makeWay(t, cursor) {
     if (hold?.endsWith('paused')) return resume(t);
     const mayRelease = t.model.keys.inState('open').some(({ offset }) => offset === running?.messages[0].offset); // which would race with the poll
     if (hold === 'max_concurrency' && running && !mayRelease) return completeAll(t, [running]);
-    if (hold) return configure(t, { maxConcurrency: null, rateLimit: null });
+    const lifted = { maxConcurrency: null, rateLimit: null };
+    if (hold) return Object.keys(lifted).some((name) => name in cursor.flow.own) ? setOwnOptions(t, cursor.flow, lifted) : configure(t, lifted);
     const ways = [() => pushFromSql(t), () => run(t), ...t.walk.withFlows ? [() => pushToNewKey(t)] : []];
     return t.random.pick(t.model.options.delayedProcessing ? [ways[1]] : [...ways, () => push(t, [someMessage(t)]), () => push(t, [someMessage(t)])])();
 }
