@@ -94,7 +94,9 @@ begin
 
         -- 3. Lease the oldest due row. Among replays, the search begins at the first one, which is
         -- locked here so that it is not skipped.
-        if (queen.options_in_force_v1(v_seen.queue, v_group)).retry_mode is distinct from 'later' then
+        if (queen.options_in_force_v1(v_seen.queue, v_group)).retry_mode
+                is distinct from 'later'
+        then
             v_replay := queen.replay_first_v1(v_cursor.partition_id, v_group, v_cursor.jobs_floor);
             if v_replay."offset" is not null then
                 perform

@@ -41,7 +41,7 @@ const ADVICE = 'check its name, or call createQueue first';
  * @property {boolean} [warned]
  */
 
-/** @typedef {Record<string, QueueOptions>} GroupOptions The own options of each group that has any. */
+/** @typedef {Record<string, QueueOptions>} GroupOptions Each group's own, by its name. */
 
 /**
  * @param {Knowledge | undefined} knowledge

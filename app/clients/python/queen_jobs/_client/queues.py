@@ -5,7 +5,7 @@ import threading
 import time
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Self
 from urllib.parse import urlencode
 
 from .._errors import QueenError, is_not_found, log
@@ -28,7 +28,7 @@ class Knowledge:
     until: float = field(default_factory=lambda: time.monotonic() + KEEP_SECONDS)
 
     @classmethod
-    def of(cls, description: dict[str, Any]) -> "Knowledge":
+    def of(cls, description: dict[str, Any]) -> Self:
         return cls(description["options"], group_options=description.get("groupOptions", {}))
 
     def in_force(self, group: str | None) -> dict[str, Any]:
