@@ -130,7 +130,7 @@ begin
     width := null;
     if p_oldest is null then
         v_open := '{}';
-    elsif queen.batch_dies_whole_v1(p_queue, p_seen.consumer_group) then
+    elsif (queen.options_in_force_v1(p_queue, p_seen.consumer_group)).retry_limit = 0 then
         -- a batch handler fails all its jobs at once, and none would get a try of its own
         width := 1;
     elsif 0 = any (p_pops.max_partitions) and v_open <> '{}' then

@@ -64,8 +64,9 @@ export async function makeSteady(instance) {
         (text) => text.replaceAll('gen_random_uuid', 'steady.rising_id'));
     // A pause of one second would make the real time matter.
     await skipDefaultPause(instance);
-    // The pause before a retry has a random part.
-    await patchFunction(instance, 'retry_pause_v1', /random\(\)/, () => '0.5::float8');
+    // The pause before a retry has a random part, which 1.2.0 adds in a function of its own.
+    const isApart = await instance.psql("select to_regproc('queen.job_pause_v1') is not null") === 't';
+    await patchFunction(instance, isApart ? 'job_pause_v1' : 'retry_pause_v1', /random\(\)/, () => '0.5::float8');
     // Autopilot widens batches that take less than this time, so every consumer counts as quick.
     await patchFunction(instance, 'batch_seconds_v1', /least\(.*\)/, () => '600::numeric');
 }
