@@ -71,7 +71,7 @@ begin
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, c.jobs_floor < 'infinity' as retries,
                p_budgets[u.claim]::bigint as budget,
                least(p_budgets[u.claim], p_caps[u.rank],
-                     case when queen.retry_is_alone_v1(q, locked.cursor, c.committed + 1)
+                     case when queen.retry_is_alone_v1(q, locked.cursor, greatest(c.committed + 1, h.base_offset))
                                or c.single_offsets @> greatest(c.committed + 1, h.base_offset) then 1 end)::bigint as cap,
                least(p_budgets[u.claim],
                      case when p_chosen[u.claim] = 'batch'
