@@ -57,9 +57,9 @@ PG_STATEMENT(look_statement, "apply_look",
 
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
-                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)"
-                       " with ordinality"),
-             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY, PG_BOOL);
+                       "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16,"
+                       " $17) with ordinality"),
+             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_TEXT_ARRAY);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 /* Encryption that an operator has turned on outlasts a definition. */
@@ -179,6 +179,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TIMESTAMPTZ, apply->file.schedule_count,
              apply->file.schedules[i].same_us - CLOCK_PG_EPOCH_US);
     param_caller_may(job, params, ACCESS_ADMIN);
+    PG_ARRAY(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].groups.raw);
 }
 
 static void define_build(struct pg_job *job, struct pg_params *params)
@@ -231,7 +232,7 @@ static void row_write(const struct apply_call *apply, const PGresult *r, int row
         listing_write_text(list, "text", r, row, ROW_SUBJECT);
     else
         listing_write_text(list, "kind", r, row, ROW_KIND);
-    if (row_is(r, row, "option") || row_is(r, row, "schedule")) {
+    if (row_is(r, row, "option") || row_is(r, row, "group") || row_is(r, row, "schedule")) {
         const struct file_schedule *schedule = row_schedule(apply, r, row);
         listing_write_text(list, "name", r, row, ROW_SUBJECT);
         BUF_PUT_LITERAL(list, ",\"from\":");
@@ -255,16 +256,22 @@ static void row_audit(struct apply_call *apply, const PGresult *r, int row)
     struct slice queue = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_QUEUE));
     struct slice subject = arena_copy(request_arena(call->r), pg_get_bytes(r, row, ROW_SUBJECT));
     struct audit *audit = NULL;
+    struct slice changes = {0}; /* names with commas between them */
     int64_t count = 1;
     if (row_is(r, row, "schedule")) {
         const char *action = row_schedule(apply, r, row) ? "schedule.put" : "schedule.delete";
         audit = AUDIT_WATCH(call, action, {"queue", queue}, {"key", subject});
     } else if (row_is(r, row, "audit")) {
         audit = AUDIT_WATCH(call, "queue.configure", {"queue", queue}, {"changes", subject});
-        for (size_t i = 0; i < subject.n; i++)
-            count += subject.p[i] == ',';
+        changes = subject;
         audit_field(audit, "weakened", pg_get_bytes(r, row, ROW_OLD));
+    } else if (row_is(r, row, "group_audit")) {
+        audit = AUDIT_WATCH(call, "group.configure", {"queue", queue}, {"group", subject});
+        changes = pg_get_bytes(r, row, ROW_OLD);
+        audit_field(audit, "changes", changes);
     }
+    for (size_t i = 0; i < changes.n; i++)
+        count += changes.p[i] == ',';
     if (apply->worker.n > 0)
         audit_field(audit, "worker_id", apply->worker);
     audit_done(audit, count);
@@ -280,7 +287,8 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
             pending = pg_get_bytes(r, row, ROW_SUBJECT);
         else if (row_is(r, row, "description"))
             description = pg_get_bytes(r, row, ROW_SUBJECT);
-        else if (!row_is(r, row, "warning") && !row_is(r, row, "audit"))
+        else if (!row_is(r, row, "warning") && !row_is(r, row, "audit") &&
+                 !row_is(r, row, "group_audit"))
             row_write(apply, r, row, body);
     BUF_PUT_LITERAL(body, "],\"warnings\":[");
     for (int row = 0; row < PQntuples(r); row++)
@@ -445,6 +453,8 @@ static void definitions_start(struct apply_call *apply, bool takes_schedules)
         request_answer_error(r, status, "%s", err.text);
     else if (json_present(apply->file.dry_run))
         request_answer_error(r, 400, "dryRun is not supported by this route");
+    else if (apply->file.group_count > 0)
+        request_answer_error(r, 400, "groups belong in POST /api/v1/apply");
     else if (apply->file.schedule_count > 0 && !takes_schedules)
         request_answer_error(r, 400, "schedules belong in POST /api/v1/definitions");
     else if (readers_check(r, &apply->file))

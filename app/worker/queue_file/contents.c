@@ -4,14 +4,16 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
+#include "worker/core/payload.h"
 
 #include <stdlib.h>
 
 /* One transaction holds them all. */
-enum { QUEUES_MAX = 1000, SCHEDULES_MAX = 10000 };
+enum { QUEUES_MAX = 1000, GROUPS_MAX = 2000, SCHEDULES_MAX = 10000 };
 
 #define FILE_FORM                                                                                  \
-    "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},\"schedules\":{\"daily\":{\"cron\":"    \
+    "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},"  \
+    "\"groups\":{\"audit\":{\"options\":{}}},\"schedules\":{\"daily\":{\"cron\":" \
     "\"0 9 * * *\",\"payload\":{}}}}}}"
 
 static int name_order(struct slice a, struct slice b)
@@ -131,17 +133,54 @@ static int schedules_read(struct contents *file, const struct file_queue *queue,
     return 0;
 }
 
+/* Appends the group's name and options to an open object. */
+static int group_read(struct buf *groups, struct arena *arena, struct json_value key,
+                      struct json_value value, struct err *err)
+{
+    struct slice name;
+    struct json_value options;
+    const struct json_field fields[] = {{"options", &options}};
+    if (!json_string(key, arena, &name, err) ||
+        !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
+        !object_check(&options, "options", err))
+        return 400;
+    buf_printf(groups, "%s%.*s:%.*s", groups->n > 1 ? "," : "", SLICE_WHOLE(key.raw),
+               SLICE_WHOLE(options.raw));
+    return name_check("consumerGroup", name, err);
+}
+
+/* Replaces each group's entry by its options. */
+static int groups_read(struct file_queue *queue, struct arena *arena, struct err *err)
+{
+    struct buf groups = {0};
+    struct json_value key, value;
+    buf_putc(&groups, '{');
+    for (struct json_iter it = json_iterate(queue->groups); json_next_member(&it, &key, &value);) {
+        int status = group_read(&groups, arena, key, value, err);
+        if (status != 0) {
+            buf_free(&groups);
+            return fault_at(status, "group", json_prose(key, arena), err);
+        }
+    }
+    buf_putc(&groups, '}');
+    queue->groups.raw = payload_keep(arena, &groups);
+    return 0;
+}
+
 static int queue_read(struct file_queue *queue, struct request *r, struct json_value key,
                       struct json_value value, struct err *err)
 {
     const struct json_field fields[] = {{"options", &queue->options},
+                                        {"groups", &queue->groups},
                                         {"schedules", &queue->schedules}};
     if (!json_string(key, request_arena(r), &queue->name, err) ||
         !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
         !object_check(&queue->options, "options", err) ||
+        !object_check(&queue->groups, "groups", err) ||
         !object_check(&queue->schedules, "schedules", err))
         return 400;
-    return scope_queue_or_empty(scope_of(r), &queue->name, err);
+    int status = groups_read(queue, request_arena(r), err);
+    return status != 0 ? status : scope_queue_or_empty(scope_of(r), &queue->name, err);
 }
 
 static int queues_read(struct contents *file, const struct admin_call *call,
@@ -158,8 +197,11 @@ static int queues_read(struct contents *file, const struct admin_call *call,
         int status = queue_read(queue, call->r, key, value, err);
         if (status != 0)
             return fault_at(status, "queue", json_prose(key, arena), err);
+        file->group_count += object_size(queue->groups);
         schedules += object_size(queue->schedules);
     }
+    if (file->group_count > GROUPS_MAX)
+        return fault_too_many("groups", file->group_count, GROUPS_MAX, err);
     if (schedules > SCHEDULES_MAX)
         return fault_too_many("schedules", schedules, SCHEDULES_MAX, err);
     file->schedules = arena_zarray(arena, schedules + 1, sizeof *file->schedules);

@@ -7,6 +7,7 @@
 struct file_queue {
     struct slice name; /* stored */
     struct json_value options, schedules;
+    struct json_value groups; /* an object with the options of each group */
     bool encrypted; /* once these options apply; the caller sets it */
 };
 
@@ -24,7 +25,7 @@ struct file_schedule {
 struct contents {
     struct file_queue *queues;       /* by name */
     struct file_schedule *schedules; /* by queue and key */
-    size_t queue_count, schedule_count;
+    size_t queue_count, group_count, schedule_count;
     struct json_value dry_run;
 };
 

@@ -7,10 +7,11 @@
 #include "worker/schedules/schedule_definition.h"
 
 PG_STATEMENT(export_statement, "queues_export",
-             "select " SCHEDULE_COLUMNS ", queue_name, options::text from (select *, (schedule).*"
+             "select " SCHEDULE_COLUMNS ", queue_name, options::text, groups::text"
+             " from (select *, (schedule).*"
              " from queen.queues_export_v1(nullif(array[$1], array['']))) as e",
              PG_TEXT);
-enum { EXPORT_QUEUE = SCHEDULE_NOW + 1, EXPORT_OPTIONS };
+enum { EXPORT_QUEUE = SCHEDULE_NOW + 1, EXPORT_OPTIONS, EXPORT_GROUPS };
 
 /* Writes the queue of *row with the schedules in the following rows, and moves behind them. */
 static bool export_write_queue(const struct admin_call *call, const PGresult *r, int *row,
@@ -20,6 +21,10 @@ static bool export_write_queue(const struct admin_call *call, const PGresult *r,
     json_write_string(body, queue);
     BUF_PUT_LITERAL(body, ":{\"options\":");
     json_write_compact(body, pg_get_bytes(r, *row, EXPORT_OPTIONS));
+    if (!pg_is_null(r, *row, EXPORT_GROUPS)) {
+        BUF_PUT_LITERAL(body, ",\"groups\":");
+        json_write_compact(body, pg_get_bytes(r, *row, EXPORT_GROUPS));
+    }
     BUF_PUT_LITERAL(body, ",\"schedules\":{");
     for (int first = ++*row; *row < PQntuples(r) && pg_is_null(r, *row, EXPORT_OPTIONS); ++*row) {
         struct schedule_definition def;

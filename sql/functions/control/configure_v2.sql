@@ -252,6 +252,8 @@ begin
                         else 'retentionBytes would then delete unconsumed messages'
                     end);
     end if;
-    warnings := warnings || queen.configure_rate_warnings_v1(v_old_row, v_new_row);
+    warnings := warnings
+        || queen.configure_rate_warnings_v1(v_old_row, v_new_row)
+        || queen.configure_overridden_v1(v_new_row, changed);
 end
 $$;

@@ -82,9 +82,12 @@ begin
     end if;
 
     -- 4. Build the answer and the warnings.
-    answer := queen.group_options_json_v1(v_queue, p_group)::jsonb
-        || jsonb_build_object(
-            'configured', true, 'queue', queen.name_plain_v1(p_queue), 'consumerGroup', p_group);
+    answer := jsonb_build_object(
+        'configured', true,
+        'queue', queen.name_plain_v1(p_queue),
+        'consumerGroup', p_group,
+        'options', queen.group_options_json_v1(v_queue, p_group),
+        'ownOptions', queen.group_own_options_v1(queen.group_overrides_v1(v_queue, p_group)));
     weakened := '{}';
     warnings := coalesce(warnings, queen.configure_ignored_v1(p_body, answer -> 'options'))
         || queen.configure_rate_warnings_v1(

@@ -14,10 +14,10 @@
 --             list and its totals.
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup
 --             deletes the others.
---             No push waits. Dead letters stay.
+--             No push waits. Dead letters stay, and the group's options go.
 -- Raises:     that of reader_group_delete_check_v1
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
---             log_walks (delete), log_groups (update, delete),
+--             log_walks, group_options (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
 --             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: its label_subscriptions FOR UPDATE ascending by key; those of
@@ -64,7 +64,7 @@ begin
     end if;
 
     -- 2. Lock its cancelled replays, its queues, its rows of log_groups, and the cursors on its
-    --    work lists.
+    --    work lists. Delete its options.
     perform queen.flow_jobs_lock_v1(
         array(
             select replay.message_id
@@ -81,11 +81,13 @@ begin
         from queen.queues
         where (p_queue is null or queues.name = p_queue)
           and queen.scope_has_v1(queues.name)
-          and exists (
-              select
-              from queen.log_groups
-              where log_groups.queue_id = queues.id and log_groups.consumer_group = p_group
-          )
+          and (exists (
+                   select
+                   from queen.log_groups
+                   where log_groups.queue_id = queues.id and log_groups.consumer_group = p_group
+               )
+               or queues.has_group_options
+               and queen.group_overrides_v1(queues, p_group) is not null)
         order by queues.id
         for no key update
     );
@@ -97,6 +99,9 @@ begin
         for update
     );
     perform queen.reader_group_delete_check_v1(group_row.id) from unnest(v_groups) as group_row;
+    perform queen.group_options_store_v1(queues.id, p_group, '{}')
+    from queen.queues
+    where queues.id = any (v_queues) and queues.has_group_options;
     v_large_queues := array(
         select queue.id
         from unnest(v_queues) as queue (id)

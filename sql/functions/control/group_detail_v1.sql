@@ -3,9 +3,9 @@
 -- Parameters: p_group
 --             p_limit, p_offset  cursors, counted over all queues in order of (queue, partition)
 -- Returns:    the answer of GET /api/v1/consumer-groups/:group (contract 2, section 2), as text; {} when
---             the group has no cursor. The first page has every queue in which the group is paused.
+--             the group has no cursor. The first page has every queue in which the group is paused or has options.
 -- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1,
---             group_consumed_at_v1 and group_losses_json_v1 (read)
+--             group_consumed_at_v1, group_own_json_v1 and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
 returns text
@@ -27,16 +27,19 @@ as $$
         where g.consumer_group = p_group and queen.scope_has_v1(q.name)
         order by queue, k.name
         limit p_limit offset p_offset
-    ), paused as (
-        select q.id as queue_id, queen.name_plain_v1(q.name) as queue, true as paused from queen.queues q
-        where p_group = any (q.paused_groups) and queen.scope_has_v1(q.name)
+    ), named as (
+        select q.id as queue_id, queen.name_plain_v1(q.name) as queue, p_group = any (q.paused_groups) as paused,
+               queen.group_own_json_v1(q, p_group) as own
+        from queen.queues q
+        where (p_group = any (q.paused_groups) or q.has_group_options and queen.group_overrides_v1(q, p_group) is not null)
+          and queen.scope_has_v1(q.name)
     )
-    select coalesce(json_object_agg(queue, queen.json_extend_v1(queen.json_extend_v1(
+    select coalesce(json_object_agg(queue, queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(
                case when s.paused then json_build_object('conflation', queen.group_conflates_v1(m), 'paused', true,
                                                          'partitions', coalesce(t.partitions, '[]'))
-                    else json_build_object('conflation', queen.group_conflates_v1(m), 'partitions', t.partitions) end,
+                    else json_build_object('conflation', queen.group_conflates_v1(m), 'partitions', coalesce(t.partitions, '[]')) end,
                queen.group_losses_json_v1(coalesce(t.queue_id, s.queue_id), p_group)),
-               queen.group_reader_json_v1(coalesce(t.queue_id, s.queue_id), p_group))
+               queen.group_reader_json_v1(coalesce(t.queue_id, s.queue_id), p_group)), s.own)
                order by queue), '{}')::text
     from (select p.queue_id, p.queue, json_agg(
                      case when (c.cursor).position_metadata is null then entry
@@ -52,7 +55,7 @@ as $$
                      'timeLagSeconds', queen.seconds_since_v1(queen.lag_since_v1(owner.queue, c.oldest, c.unread, c.ready_at)),
                      'leaseActive', c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())) as entry
           group by p.queue_id, p.queue) as t
-    full join paused s using (queue_id, queue)
+    full join named s using (queue_id, queue)
     left join queen.consumer_groups_metadata m on m.queue_id = coalesce(t.queue_id, s.queue_id) and m.consumer_group = p_group
     where t.queue_id is not null or p_offset = 0;
 $$;

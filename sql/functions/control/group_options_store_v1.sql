@@ -11,7 +11,7 @@ returns void
 language plpgsql
 as $$
 declare
-    c_most constant int := 1000; -- the queue's answer and its export list them all
+    c_most constant int := 200; -- the queue's answer and its export list them all
 begin
     if p_overrides = '{}' then
         delete from queen.group_options as own

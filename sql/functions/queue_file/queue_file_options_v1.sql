@@ -1,6 +1,7 @@
--- queue_file_options_v1: checks the options that a queue file lists for a queue.
+-- queue_file_options_v1: checks the options that a queue file lists for a queue or a group.
 --
 -- Parameters: p_options  a JSON object
+--             p_group    NULL = they are the queue's
 -- Returns:    those that are not null, as they would be stored
 -- Raises:     SQLSTATE 22023, or 22R05 for a condition without a source, with a text that starts
 --             with the place in the file. What configure would ignore or adjust is a fault here,
@@ -8,7 +9,9 @@
 --             passes, for configure to warn about, because the exports of 1.x have it.
 -- Tables:     none
 -- Locks:      none
-create or replace function queen.queue_file_options_v1(p_queue text, p_options text)
+create or replace function queen.queue_file_options_v1(
+    p_queue text, p_options text, p_group text default null
+)
 returns jsonb
 language plpgsql stable
 as $$
@@ -23,7 +26,7 @@ begin
         into v_spec
         from queen.queue_options_v1() as o
         where o.option = v_sent.key;
-        if v_sent.key = 'enforce' then
+        if v_sent.key = 'enforce' and p_group is null then
             v_checked := v_checked || '{"enforce": true}';
             continue;
         elsif not found then
@@ -38,6 +41,7 @@ begin
             raise data_exception
                 using message = 'paused does not belong in a file; use queenctl pause and resume';
         end if;
+        perform queen.group_option_check_v1(v_spec) where p_group is not null;
         v_spec.refuse := true;
         v_checked := v_checked
             || jsonb_build_object(
@@ -54,7 +58,7 @@ begin
     end loop;
     return v_checked;
 exception when data_exception then
-    raise exception 'queue "%": options: %', left(queen.name_plain_v1(p_queue), 64), sqlerrm
+    raise exception '%: options: %', queen.queue_file_place_v1(p_queue, p_group), sqlerrm
         using errcode = case sqlstate when '22R05' then sqlstate else '22023' end;
 end
 $$;

@@ -1,4 +1,4 @@
--- queues_apply_v1: makes queues and their schedules match a queue file, all or none.
+-- queues_apply_v1: makes queues, their groups and schedules match a queue file, all or none.
 --
 -- Parameters: p_queues, p_options  distinct names, and a JSON object for each
 --             p_owners .. p_skips  for each schedule its queue, and the arguments of
@@ -8,15 +8,18 @@
 --             p_dry_run     everything is done and then rolled back
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
 --             p_admin       as of configure_v2
+--             p_groups      for each queue a JSON object, as queue_apply_groups_v1 takes it
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
+--             group     the same for the own options of the group subject; NULL = it has none
 --             schedule  subject is its key, and `schedule` its former row. It was deleted unless
 --                       the file has it.
 --             warning   subject is the text
 --             audit     subject lists the changed options, and old_value the weakened safeguards
+--             group_audit  subject is a group, and old_value lists its changed options
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
--- Tables:     queues, schedules (insert, update, delete)
+-- Tables:     queues, group_options, schedules (insert, update, delete)
 -- Locks, in order: that of readers_turn_v1 if one of the queues is or becomes a reader, the queues'
 --             schedules by (queue, key), new queues by name, the queues FOR UPDATE by id, those of
 --             queue_file_routes_prepare_v1 and configure_v2, new schedules
@@ -36,7 +39,8 @@ create or replace function queen.queues_apply_v1(
     p_override boolean,
     p_dry_run boolean,
     p_same_at timestamptz[],
-    p_admin boolean default false
+    p_admin boolean default false,
+    p_groups text[] default null
 )
 returns table (
     queue_name text,
@@ -57,6 +61,7 @@ declare
     v_existing text[];
     v_index int;
     v_configuring text;
+    v_queue queen.queues;
     v_wanted record;
 begin
     -- 1. Wait for other changes of reading queues. Lock the schedules, create the missing queues,
@@ -86,17 +91,25 @@ begin
         raise serialization_failure using message = 'a queue has become a reader meanwhile';
     end if;
 
-    -- 2. Apply the options of each queue.
+    -- 2. Apply the options of each queue and of its groups.
     foreach v_index in array queen.queue_file_routes_prepare_v1(p_queues, c_options) loop
         queue_name := p_queues[v_index];
+        select * into v_queue from queen.queues where queues.name = queue_name;
         v_configuring := queue_name;
         return query
         select queue_name, change.*, null::queen.schedules as schedule
         from queen.queue_apply_options_v1(
             queue_name, c_options[v_index], queue_name <> all (v_existing), p_override, p_admin
         ) as change;
+        v_configuring := null;
+        if v_queue.has_group_options or p_groups[v_index] <> '{}' then
+            return query
+            select queue_name, change.*, null::queen.schedules as schedule
+            from queen.queue_apply_groups_v1(
+                v_queue, p_groups[v_index]::json, v_queue.protected and not p_override
+            ) as change;
+        end if;
     end loop;
-    v_configuring := null;
 
     -- 3. Put each schedule of the file, unless the stored one matches it.
     kind := 'schedule';
@@ -159,8 +172,7 @@ exception
         if v_configuring is null then
             raise;
         end if;
-        raise exception 'queue "%": options: %',
-            left(queen.name_plain_v1(v_configuring), 64), sqlerrm
+        raise exception '%: options: %', queen.queue_file_place_v1(v_configuring, null), sqlerrm
             using errcode = sqlstate;
 end
 $$;

@@ -2,12 +2,13 @@
 -- key.
 --
 -- Parameters: p_queues  NULL = all in the caller's scope
--- Returns:    for each queue a row with its options, and then one for each schedule
+-- Returns:    for each queue a row with its options and groups, and then one for each schedule.
+--             groups is NULL if no group has options.
 -- Raises:     SQLSTATE 54000 if that is too much for one answer
--- Tables:     queues, schedules (read)
+-- Tables:     queues, group_options, schedules (read)
 -- Locks:      none
 create or replace function queen.queues_export_v1(p_queues text[])
-returns table (queue_name text, options json, schedule queen.schedules)
+returns table (queue_name text, options json, groups json, schedule queen.schedules)
 language plpgsql stable
 as $$
 declare
@@ -24,7 +25,14 @@ begin
         order by q.name collate "C"
     loop
         queue_name := v_queue.name;
-        select v_rows + 1 + count(*), v_bytes + coalesce(sum(length(s.payload)), 0)
+        groups := (
+            select json_object_agg(
+                own.consumer_group, json_build_object('options', own.own_options)
+                order by own.consumer_group collate "C")
+            from queen.queue_group_options_v1(v_queue) as own
+        );
+        select v_rows + 1 + count(*),
+               v_bytes + coalesce(sum(length(s.payload)), 0) + coalesce(length(groups::text), 0)
         into v_rows, v_bytes
         from queen.schedules s
         where s.queue = queue_name;
@@ -37,7 +45,7 @@ begin
         options := queen.queue_own_options_v1(v_queue);
         return next;
         return query
-        select queue_name, null::json, s
+        select queue_name, null::json, null::json, s
         from queen.schedules s
         where s.queue = queue_name
         order by s.key;

@@ -108,6 +108,7 @@ begin
             'timestamp', queen.time_text_v1(clock_timestamp())::json,
             'paused', (p_group = any (v_queue.paused_groups)) is true,
             'queuePaused', v_queue.paused is true,
+            'options', queen.group_options_json_v1(v_queue, p_group),
             'totalLag', v_active.lag + v_resting.lag,
             'maxTimeLag',
                 queen.seconds_since_v1(
@@ -141,6 +142,7 @@ begin
             'hasMore', cardinality(v_page) > p_limit),
         queen.group_losses_json_v1(v_queue.id, p_group));
     v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_queue.id, p_group));
+    v_answer := queen.json_extend_v1(v_answer, queen.group_own_json_v1(v_queue, p_group));
     return queen.json_extend_v1(v_answer, queen.group_reader_json_v1(v_queue.id, p_group))::text;
 end
 $$;

@@ -1,4 +1,5 @@
--- groups_list_v2: the consumer groups, one entry per (group, queue) that has cursors or is paused.
+-- groups_list_v2: the consumer groups, one entry per (group, queue) that has cursors or options,
+-- or is paused.
 --
 -- Parameters: p_queue, p_group  '' = all
 --             p_search  in the name of the group or the queue; see listing_finds_v1
@@ -7,8 +8,8 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1, why_no_worker_v1,
---             cursor_lag_v1, group_reader_json_v1 and group_losses_json_v1 (read)
+-- Tables:     queues, consumer_groups_metadata, group_options, those of groups_idle_v1,
+--             why_no_worker_v1, cursor_lag_v1, group_reader_json_v1 and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(
     p_queue text,
@@ -72,13 +73,24 @@ begin
                        false as has_consumed, false as rests
                 from queen.queues, unnest(queues.paused_groups) as paused_group (name)
                 where queues.id = chosen.id and p_group in ('', paused_group.name)
+                union all
+                -- 1d. The groups with options, which may have none either. Job workers join a group
+                -- from the bare list of one queue, and an unused one would run every job again.
+                select own.consumer_group, 0 as cursors, 0 as lagging, 0 as lag,
+                       false as has_consumed, false as rests
+                from queen.group_options as own
+                where own.queue_id = chosen.id
+                  and p_group in ('', own.consumer_group)
+                  and (p_count or p_queue = '' or p_group <> '')
             ) as part
             group by part.consumer_group, chosen.id
         ) as totals
         cross join lateral (
             select * from queen.queues where queues.id = totals.queue_id limit 1
         ) as queue
-        where (totals.cursors > 0 or totals.consumer_group = any (queue.paused_groups))
+        where (totals.cursors > 0
+               or totals.consumer_group = any (queue.paused_groups)
+               or queen.group_overrides_v1(row(queue.*), totals.consumer_group) is not null)
           and (queen.listing_finds_v1(totals.consumer_group, p_search)
                or queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search))
     ),
@@ -97,10 +109,12 @@ begin
                        queen.json_extend_v1(
                            queen.json_extend_v1(
                                queen.json_extend_v1(
-                                   case
-                                       when page.pauses = '{}' then entry
-                                       else (entry::jsonb || page.pauses)::json
-                                   end,
+                                   queen.json_extend_v1(
+                                       case
+                                           when page.pauses = '{}' then entry
+                                           else (entry::jsonb || page.pauses)::json
+                                       end,
+                                       queen.group_own_json_v1(owner.queue, page.consumer_group)),
                                    queen.group_absence_json_v1(page.queue_id, page.consumer_group)),
                                queen.group_reader_json_v1(page.queue_id, page.consumer_group)),
                            (

@@ -130,3 +130,183 @@ describe("configuring a group's options", () => {
         }
     });
 });
+
+/** @type {(target: string) => Promise<any>} */
+const read = async (target) => (await c.queen.get(target, admin)).json;
+
+/** @type {(queue: string) => Promise<any>} */
+const optionsByGroup = async (queue) =>
+    (await read(`/api/v1/resources/queues/${queue}`)).groupOptions;
+
+/** @type {(target: string) => Promise<void>} */
+async function remove(target) {
+    const answer = await c.queen.request('DELETE', target, admin);
+    assert.equal(answer.status, 200, answer.text);
+}
+
+/** @type {(queue: string, id: string) => Promise<any>} */
+const push = (queue, id) =>
+    c.queen.post('/api/v1/push', { items: [{ queue, transactionId: id, payload: 1 }] }, service);
+
+/** @type {(queue: string, parameters: object) => Promise<string[]>} */
+async function popIds(queue, parameters) {
+    const answer = await c.queen.pop(queue, { batch: 10, ...parameters }, service);
+    return answer.status === 204 ? [] : answer.json.messages.map((each) => each.transactionId);
+}
+
+describe('a group with options of its own', () => {
+    const OWN = { retryLimit: 9 };
+
+    it('is shown before its first pop, and as subscribed after it', async () => {
+        const [queue, group] = [await newQueue(), unique('g')];
+        await push(queue, 'a');
+        await configure(queue, OWN, { group });
+        const reports = async () => [
+            await read(routeOf(queue, group)),
+            (await read(`/api/v1/consumer-groups/${group}`))[queue],
+            (await read('/api/v1/consumer-groups')).find(({ name }) => name === group),
+            (await read(`/api/v1/consumer-groups?queue=${queue}&count=true`)).groups[0],
+        ];
+        for (const report of await reports()) {
+            assert.deepEqual([report.ownOptions, report.notSubscribed], [OWN, true]);
+        }
+        assert.deepEqual((await read(routeOf(queue, group))).options, { ...DEFAULTS, ...OWN });
+        await popIds(queue, { consumerGroup: group });
+        for (const report of await reports()) {
+            assert.deepEqual([report.ownOptions, report.notSubscribed], [OWN, undefined]);
+        }
+    });
+
+    it('still chooses its start at its first pop', async () => {
+        const queue = await newQueue();
+        await push(queue, 'a');
+        for (const group of ['all', 'new']) await configure(queue, OWN, { group });
+        await push(queue, 'b');
+        const start = (mode) => popIds(queue, { consumerGroup: mode, subscriptionMode: mode });
+        assert.deepEqual([await start('all'), await start('new')], [['a', 'b'], []]);
+    });
+
+    it('is no group of a job queue until it pops, so no worker joins it by itself', async () => {
+        const queue = await newQueue({ profile: 'jobs' });
+        await configure(queue, OWN);
+        await push(queue, 'a');
+        assert.deepEqual(await read(`/api/v1/consumer-groups?queue=${queue}`), []);
+        assert.deepEqual(await popIds(queue, {}), ['a']);
+        assert.equal((await read(`/api/v1/jobs/${queue}/a`)).state, 'running');
+    });
+
+    it('is named by the queue, and by a change that does not reach it', async () => {
+        const queue = await newQueue();
+        assert.equal(await optionsByGroup(queue), undefined);
+        await configure(queue, OWN);
+        await configure(queue, { rateLimit: false }, { group: 'audit' });
+        assert.deepEqual(await optionsByGroup(queue), { audit: { rateLimit: false }, billing: OWN });
+        assert.deepEqual(warningsOf(await configureQueue(queue, { retryLimit: 4, leaseTime: 5 })), [
+            'retryLimit has changed, but not for the groups that have their own: billing',
+        ]);
+        assert.deepEqual(warningsOf(await configureQueue(queue, { retryLimit: 4 })), []);
+    });
+
+    it('keeps them through a replace, a seek and a clear', async () => {
+        const queue = await newQueue();
+        await push(queue, 'a');
+        await configure(queue, OWN);
+        await configureQueue(queue, {}, { mode: 'replace' });
+        await c.queen.post(`${routeOf(queue)}/seek`, { toEnd: true }, admin);
+        await remove(`/api/v1/queues/${queue}/clear`);
+        assert.deepEqual(await optionsByGroup(queue), { billing: OWN });
+    });
+
+    it('loses them with every deletion, whether or not it has popped', async () => {
+        const group = unique('g');
+        for (const hasPopped of [false, true]) {
+            for (const target of [
+                (queue) => routeOf(queue, group),
+                (queue) => `${routeOf(queue, group)}?deleteMetadata=false`,
+                () => `/api/v1/consumer-groups/${group}`,
+                (queue) => `/api/v1/resources/queues/${queue}`,
+            ]) {
+                const queue = await newQueue();
+                await configure(queue, OWN, { group });
+                if (hasPopped) await popIds(queue, { consumerGroup: group });
+                await remove(target(queue));
+                await configureQueue(queue, {});
+                assert.equal(await optionsByGroup(queue), undefined, target(queue));
+            }
+        }
+    });
+
+    it('is one of at most 200 in its queue', async () => {
+        const queue = await newQueue();
+        const groups = Array.from({ length: 200 }, (_, place) => [`g${place}`, { options: OWN }]);
+        await apply({ [queue]: { groups: Object.fromEntries(groups) } });
+        assertError(await send(queue, OWN), 400, /200 groups .* which is the limit/);
+        await configure(queue, { retryLimit: 1 }, { group: 'g7' });
+        groups[0][0] = 'a';
+        assert.equal((await apply({ [queue]: { groups: Object.fromEntries(groups) } })).status, 200);
+    });
+});
+
+/** @type {(queues: object, query?: string, caller?: object) => Promise<any>} */
+const apply = (queues, query = '', caller = service) =>
+    c.queen.post(`/api/v1/apply${query}`, { queues }, caller);
+
+describe('groups in a queue file', () => {
+    const OWN = { rateLimit: false, retryLimit: 9 };
+    const GROUPS = { billing: { options: OWN } };
+
+    it('are exported, and applied to a new protected queue', async () => {
+        const [queue, copy] = [await newQueue(), unique()];
+        await configure(queue, OWN);
+        await configureQueue(queue, { protected: true });
+        const exported = (await read(`/api/v1/export?queue=${queue}`)).queues[queue];
+        assert.deepEqual(exported.groups, GROUPS);
+        assert.deepEqual((await apply({ [queue]: exported })).json.changes, []);
+        assert.deepEqual((await apply({ [copy]: exported })).json.changes.at(-1), {
+            queue: copy,
+            kind: 'group',
+            name: 'billing',
+            from: null,
+            to: OWN,
+        });
+        assert.deepEqual(await optionsByGroup(copy), { billing: OWN });
+        assert.match(
+            c.instance.log('worker'),
+            new RegExp(`group.configure.*${copy}.*group="billing".*changes="rateLimit,retryLimit"`),
+        );
+        const without = { [copy]: { options: { protected: true } } };
+        assertError(await apply(without), 409, /protected, and the file differs in .*"billing"/);
+        assert.equal((await apply(without, '?override=true', admin)).status, 200);
+        assert.equal(await optionsByGroup(copy), undefined);
+    });
+
+    it('lose the options that it omits, which a dry run shows', async () => {
+        const queue = await newQueue();
+        await configure(queue, OWN);
+        const { changes, warnings } = (await apply({ [queue]: {} }, '?dryRun=true')).json;
+        assert.deepEqual(changes, [{ queue, kind: 'group', name: 'billing', from: OWN, to: null }]);
+        assert.match(warnings[0].text, /^the file omits the group "billing"/);
+        assert.deepEqual(await optionsByGroup(queue), { billing: OWN });
+    });
+
+    it('change nothing if one of them has a fault', async () => {
+        const queue = await newQueue();
+        for (const [fault, pattern] of [
+            [{ options: { retrylimit: 1 } }, /group "z": options: "retrylimit" .* mean retryLimit/],
+            [{ options: { leaseTime: 0 } }, /group "z": options: leaseTime must be from 1/],
+            [{ options: { where: 'a' } }, /group "z": options: where is no option of a group/],
+            [{ retryLimit: 1 }, /group "z": .*"retryLimit" is no field here/],
+            [7, /group "z"/],
+        ]) {
+            assertError(await apply({ [queue]: { groups: { ...GROUPS, z: fault } } }), 400, pattern);
+        }
+        const ofReader = { ...GROUPS, '__QUEEN_READER__:z': GROUPS.billing };
+        assertError(await apply({ [queue]: { groups: ofReader } }), 400, /:z": .*reading queue/);
+        assertError(await apply({ [queue]: { groups: { '': {} } } }), 400, /group "": /);
+        const twice = `{"queues":{"${queue}":{"groups":{"a":{},"\\u0061":{}}}}}`;
+        assertError(await c.queen.post('/api/v1/apply', twice, service), 400, /"a" is given twice/);
+        const definition = { queues: { [queue]: { groups: GROUPS } } };
+        assertError(await c.queen.post('/api/v1/definitions', definition, service), 400, /apply/);
+        assert.equal(await optionsByGroup(queue), undefined);
+    });
+});
