@@ -212,11 +212,12 @@ static const struct command commands[] = {
      "Remove a consumer group from a queue.\n"
      "For the group of pops that name none, give --default-group in place of --group.",
      remote_command},
-    {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--override]",
-     "Show or set a queue's options.\n"
+    {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--group GROUP] [--override]",
+     "Show or set the options of a queue, or of a group.\n"
      "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
      "To copy from other queues: from=orders,refunds where='data.total >= 1000'.\n"
-     "The value null restores the default. --override changes a protected queue.",
+     "The value null restores the default, or for a group the queue's value.\n"
+     "--override changes a protected queue.",
      remote_command},
     {TASK_QUEUES, "export", "[QUEUE...]",
      "Print queues' options and schedules as JSON.\n"

@@ -9,9 +9,10 @@ static void change_print(struct arena *arena, struct json_value change)
 {
     const char *queue = answer_text(arena, change, "queue"),
                *kind = answer_text(arena, change, "kind");
-    const char *what =
-        answer_format(arena, "%s: %s%s", queue, strcmp(kind, "schedule") == 0 ? "schedule " : "",
-                      answer_text(arena, change, "name"));
+    const char *name = answer_text(arena, change, "name");
+    const char *what = strcmp(kind, "option") == 0
+                           ? answer_format(arena, "%s: %s", queue, name)
+                           : answer_format(arena, "%s: %s %s", queue, kind, name);
     const char *from = answer_compact(arena, answer_get(change, "from"));
     const char *to = answer_compact(arena, answer_get(change, "to"));
     if (strcmp(kind, "queue") == 0)

@@ -17,7 +17,9 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
                                            {"overdueSince", "overdue"},
                                            {"blockedBy", "blocked"},
                                            {"noWorker", "no worker"},
-                                           {"awaitsFirstPop", "no pop yet"}};
+                                           {"awaitsFirstPop", "no pop yet"},
+                                           {"notSubscribed", "no pop yet"},
+                                           {"ownOptions", "own options"}};
     const char *text = answer_has(row, "reader")
                            ? answer_format(arena, "reader %s", answer_text(arena, row, "reader"))
                            : "";

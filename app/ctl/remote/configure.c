@@ -1,8 +1,11 @@
-/* queenctl configure: shows or sets a queue's options, by the broker's table of options. */
+/* queenctl configure: shows or sets the options of a queue or a group, by the broker's table of
+ * options. */
 #include "base/exit_code.h"
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
+#include "ctl/remote/default_group.h"
 #include "ctl/remote/duration.h"
+#include "ctl/remote/groups.h"
 #include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
@@ -19,6 +22,8 @@ static const struct column option_columns[] = {
     {"OPTION", "name", COLUMN_NAME},
     {"VALUE", "value", COLUMN_JSON},
     {"UNIT", "unit", COLUMN_NAME},
+    {"SET BY", "setBy", COLUMN_NAMES},
+    {"GROUPS WITH THEIR OWN", "groups", COLUMN_NAMES},
     {0},
 };
 
@@ -143,13 +148,14 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
 }
 
 /* The broker's complaint begins with the option's name, and knows only the forms of JSON. */
-static void setting_suggest(struct arena *arena, struct json_value table, const char *complaint)
+static void setting_suggest(struct arena *arena, struct json_value table, const char *complaint,
+                            bool of_group)
 {
     const char *name = arena_cstr(arena, (struct slice){complaint, strcspn(complaint, " .:[")});
     struct json_value entry = table_find(arena, table, name);
-    if (json_present(entry))
-        terminal_note("For example: %s=%s, or %s=null for the default.", name,
-                      setting_example(arena, entry), name);
+    if (of_group ? answer_is_true(entry, "perGroup") : json_present(entry))
+        terminal_note("For example: %s=%s, or %s=null for %s.", name, setting_example(arena, entry),
+                      name, of_group ? "the queue's value" : "the default");
 }
 
 /* Writes the arguments as a JSON object. */
@@ -183,9 +189,31 @@ static bool settings_write(struct arena *arena, const struct options *options,
     return true;
 }
 
-/* `names` is an object whose keys are the options to show, unless it is JSON_ABSENT: then all are.
- */
-static void configure_print(struct arena *arena, struct json_value queue, struct json_value table,
+/* Adds to an option's row where a group has it from, or which groups of a queue have their own. */
+static void row_write_owners(struct buf *row, struct json_value owner, const char *name)
+{
+    if (answer_has(owner, "consumerGroup")) {
+        bool is_own = answer_has(answer_get(owner, "ownOptions"), name);
+        buf_printf(row, ",\"setBy\":[\"%s\"]", is_own ? "group" : "queue");
+        return;
+    }
+    struct json_value groups = answer_get(owner, "groupOptions"), group, own;
+    if (!json_present(groups))
+        return;
+    const char *separator = "";
+    BUF_PUT_LITERAL(row, ",\"groups\":[");
+    for (struct json_iter it = json_iterate(groups); json_next_member(&it, &group, &own);) {
+        if (!answer_has(own, name))
+            continue;
+        buf_printf(row, "%s%.*s", separator, SLICE_WHOLE(group.raw));
+        separator = ",";
+    }
+    buf_putc(row, ']');
+}
+
+/* `owner` describes a queue or a group. `names` is an object whose keys are the options to show,
+ * unless it is JSON_ABSENT: then all are. */
+static void configure_print(struct arena *arena, struct json_value owner, struct json_value table,
                             struct json_value names)
 {
     bool by_table = !json_present(names);
@@ -195,13 +223,14 @@ static void configure_print(struct arena *arena, struct json_value queue, struct
     while (by_table ? json_next(&it, &key) : json_next_member(&it, &key, &value)) {
         const char *name = answer_text(arena, key, by_table ? "name" : "");
         struct json_value entry = table_find(arena, table, name);
-        value = queue_options_get(queue, name);
+        value = queue_options_get(owner, name);
         value = json_present(value) ? value : answer_get(entry, "default");
         buf_printf(&rows, "%c{\"name\":", rows.n == 0 ? '[' : ',');
         json_write_string(&rows, slice_of(name));
         buf_printf(&rows, ",\"value\":%s,\"unit\":",
                    json_present(value) ? answer_compact(arena, value) : "null");
         json_write_string(&rows, slice_of(answer_text(arena, entry, "unit")));
+        row_write_owners(&rows, owner, name);
         buf_putc(&rows, '}');
     }
     buf_putc(&rows, ']');
@@ -221,8 +250,8 @@ static bool configure_set(struct client *client, const struct options *options,
         client->exit_code = CTL_USAGE;
     done = done && queue_options_set(client, options, buf_slice(&wanted));
     if (!done && client->status == 400)
-        setting_suggest(&client->arena, table,
-                        answer_text(&client->arena, client->answer, "error"));
+        setting_suggest(&client->arena, table, answer_text(&client->arena, client->answer, "error"),
+                        options->value[OPT_GROUP] != NULL);
     if (!exists && answer_is_true(client->answer, "configured"))
         terminal_note("Created the queue %s.", options->queue);
     if (done && options->value[OPT_JSON])
@@ -236,12 +265,48 @@ static bool configure_set(struct client *client, const struct options *options,
     return done;
 }
 
+/* A group may get options before its first pop, so a misspelled name is only pointed out. */
+static bool configure_group_set(struct client *client, const struct options *options,
+                                struct json_value table)
+{
+    struct json_value group;
+    if (!group_look_up(client, options, &group) || !configure_set(client, options, table, true))
+        return false;
+    if (!json_present(group))
+        terminal_note("%s has no %s yet. The options apply once it starts.", options->queue,
+                      default_group_or_named(&client->arena, options->value[OPT_GROUP]));
+    return true;
+}
+
+static bool configure_group_show(struct client *client, const struct options *options,
+                                 struct json_value table)
+{
+    struct arena *arena = &client->arena;
+    client_path(client, "consumer-groups/:/queues/:?limit=1", options->value[OPT_GROUP],
+                options->queue);
+    if (!client_call(client, "GET", NULL))
+        return false;
+    struct json_value group = client->answer, own = answer_get(group, "ownOptions");
+    if (options->value[OPT_JSON])
+        terminal_print("{\"queue\":%s,\"consumerGroup\":%s,\"options\":%s,\"ownOptions\":%s}",
+                       answer_compact(arena, answer_get(group, "queueName")),
+                       answer_compact(arena, answer_get(group, "consumerGroup")),
+                       answer_compact(arena, answer_get(group, "options")),
+                       json_present(own) ? answer_compact(arena, own) : "{}");
+    else
+        configure_print(arena, group, table, answer_get(group, "options"));
+    return true;
+}
+
 bool command_configure(struct client *client, const struct options *options)
 {
     client_path(client, "resources/queue-options");
     if (!client_call(client, "GET", NULL))
         return false;
     struct json_value table = client->answer;
+    if (options->value[OPT_GROUP] != NULL)
+        return options->argument_count > 0 ? configure_group_set(client, options, table)
+                                           : configure_group_show(client, options, table);
     client_path(client, "resources/queues/:?limit=1", options->queue);
     bool exists = client_send(client, "GET", (struct slice){0});
     if (options->argument_count > 0 && (exists || client->exit_code == CTL_NOT_FOUND))

@@ -130,7 +130,11 @@ bool command_unsubscribe(struct client *client, const struct options *options)
     terminal_note("%s will lose its position on %s. Messages it has not consumed: %lld.",
                   default_group_as("The default group", name), options->queue,
                   answer_int(group, "totalLag"));
-    unsubscribe_announce(&client->arena, default_group_as("the default group", name), diagnosis);
+    if (!answer_is_true(group, "notSubscribed"))
+        unsubscribe_announce(&client->arena, default_group_as("the default group", name), diagnosis);
+    if (answer_has(group, "ownOptions"))
+        terminal_note("Its own options are deleted: %s",
+                      answer_compact(&client->arena, answer_get(group, "ownOptions")));
     bool dry_run = options->value[OPT_DRY_RUN];
     client_path(client, "consumer-groups/:/queues/:", name, options->queue);
     if (!dry_run &&

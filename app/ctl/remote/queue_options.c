@@ -99,14 +99,19 @@ static bool queue_options_check(struct client *client, const struct options *opt
 bool queue_options_set(struct client *client, const struct options *options, struct slice wanted)
 {
     struct buf body = {0};
-    BUF_PUT_LITERAL(&body, "{\"queue\":");
-    json_write_string(&body, slice_of(options->queue));
+    const char *group = options->value[OPT_GROUP];
+    BUF_PUT_LITERAL(&body, "{\"options\":");
+    buf_put_slice(&body, wanted);
     if (options->value[OPT_OVERRIDE])
         BUF_PUT_LITERAL(&body, ",\"override\":true");
-    BUF_PUT_LITERAL(&body, ",\"options\":");
-    buf_put_slice(&body, wanted);
+    if (group != NULL) {
+        client_path(client, "consumer-groups/:/queues/:/configure", group, options->queue);
+    } else {
+        client_path(client, "configure");
+        BUF_PUT_LITERAL(&body, ",\"queue\":");
+        json_write_string(&body, slice_of(options->queue));
+    }
     buf_putc(&body, '}');
-    client_path(client, "configure");
     bool sent = client_send(client, "POST", buf_slice(&body));
     buf_free(&body);
     if (!sent)

@@ -53,7 +53,7 @@ static const struct remote {
     {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR, {0}}},
     {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
     {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
-    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING, 0, {0}}},
+    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING | OPT(GROUP), 0, {0}}},
     {"export", NULL, command_export, {0, OPTIONS_ANY_NUMBER, 0, 0, {0}}},
     {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0, {0}}},
     {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0, {0}}},

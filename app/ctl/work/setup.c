@@ -106,8 +106,8 @@ void setup_receive_options(struct dispatch *dispatch, const struct call *call)
 void setup_receive_groups(const struct call *call)
 {
     struct source *source = call->search.source;
-    source->asked = !source->lacks_own_options;
-    source->read_due_ms = source->asked ? clock_mono_ms() + SOURCE_READ_MS : 0;
+    source->asked = true;
+    source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
     if (call->result != CONSUMER_DONE && source->group == NULL)
         setup_fail(source, call);
     else if (call->result != CONSUMER_DONE)
@@ -130,6 +130,11 @@ void setup_receive_groups(const struct call *call)
     const char *names = count > 0 ? arena_cstr(&source->arena, buf_slice(&list)) : NULL;
     buf_free(&list);
 
+    /* The options were read before the group was known, and it may have its own. */
+    if (source->group == NULL && count <= 1 && source->has_group_options) {
+        source->asked = false;
+        source->read_due_ms = clock_mono_ms();
+    }
     if (source->group != NULL) {
         if (count > 0 && !exists)
             report_note("warning: the job queue %s has no %s, only %s; a new group runs "

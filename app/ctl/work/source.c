@@ -57,26 +57,20 @@ void source_doubt_name(const struct source *source)
         report_note("warning: the queue name \"%s\" has %s", source->name, doubt);
 }
 
-/* The group's own options if they have this one, or else the queue's. */
-static struct json_value source_options_with(const struct source *source, struct json_value queue,
-                                             const char *option)
+/* The option as it applies to the source's group. `queue` is the broker's answer about the queue. */
+static struct json_value source_option(const struct source *source, struct json_value queue,
+                                       const char *name)
 {
-    struct json_value holder = answer_get(queue, "options"), name, own;
-    if (source->group == NULL || !answer_has(queue, "groupOptions"))
-        return holder;
-    struct arena arena = {0};
-    struct json_iter groups = json_iterate(answer_get(queue, "groupOptions"));
-    while (json_next_member(&groups, &name, &own))
-        if (slice_is(json_string_bytes(name, &arena), source->group) && answer_has(own, option))
-            holder = own;
-    arena_free(&arena);
-    return holder;
-}
-
-static int64_t source_number(const struct source *source, struct json_value queue,
-                             const char *option)
-{
-    return answer_int(source_options_with(source, queue, option), option);
+    struct json_value value = answer_get(answer_get(queue, "options"), name), group, own;
+    if (source->group == NULL || !source->has_group_options)
+        return value;
+    struct arena scratch = {0};
+    for (struct json_iter it = json_iterate(answer_get(queue, "groupOptions"));
+         json_next_member(&it, &group, &own);)
+        if (slice_is(json_prose(group, &scratch), source->group) && answer_has(own, name))
+            value = answer_get(own, name);
+    arena_free(&scratch);
+    return value;
 }
 
 void source_learn(struct source *source, const struct client *client, uint64_t start_ms)
@@ -91,9 +85,10 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     source->asked = true;
     source->troubled = false;
     source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
-    struct json_value options = answer_get(client->answer, "options");
-    int64_t lease_s = source_number(source, client->answer, "leaseTime");
-    int64_t delay_ms = source_number(source, client->answer, "retryDelayMax");
+    struct json_value queue = client->answer, options = answer_get(queue, "options");
+    source->has_group_options = answer_has(queue, "groupOptions");
+    int64_t lease_s = answer_int(source_option(source, queue, "leaseTime"), "");
+    int64_t delay_ms = answer_int(source_option(source, queue, "retryDelayMax"), "");
     if (lease_s <= 0)
         return;
     source->known = true;
@@ -102,11 +97,10 @@ void source_learn(struct source *source, const struct client *client, uint64_t s
     source->delay_max_s = delay_ms > 0 ? (delay_ms - 1) / SECOND_MS + 1 : DELAY_MAX_DEFAULT_S;
     source->leases_jobs = slice_is(answer_get(options, "leaseScope").raw, "\"message\"") &&
                           answer_int(options, "spread") == 0;
-    source->rate_limited = answer_has(source_options_with(source, client->answer, "rateLimit"), "rateLimit.messages");
+    source->rate_limited = source_option(source, queue, "rateLimit").type == JSON_OBJECT;
     source->paused = answer_is_true(options, "paused");
     source->priority = answer_int(options, "priority");
-    source->max_deliveries = source_number(source, client->answer, "maxDeliveries");
-    source->lacks_own_options = source->group == NULL && answer_has(client->answer, "groupOptions");
+    source->max_deliveries = answer_int(source_option(source, queue, "maxDeliveries"), "");
 }
 
 void source_ask_again(struct source *source, uint64_t at_ms)

@@ -19,9 +19,9 @@ struct source {
     int64_t lease_s;     /* a pop does not tell its lease's length, so the worker names it */
     int64_t delay_max_s; /* retryDelayMax */
     bool leases_jobs;    /* each message for Default has a lease of its own */
-    bool lacks_own_options; /* the options were read before the group was known */
     bool rate_limited;   /* a pop may be empty although jobs are ready */
     bool paused;
+    bool has_group_options; /* some group of the queue has options of its own */
     bool asked;           /* it has a group, and a read of its options has ended in any way */
     bool missing, known;  /* by the last answer, and by any */
     uint64_t read_due_ms; /* the earliest time to read the options; NEVER during the request */
