@@ -19,13 +19,15 @@ declare namespace Api {
     interface Option {
         name: string; type: 'integer' | 'boolean' | 'string' | 'choice' | 'rate'; format?: 'sources'; default: unknown; section: string; description: string;
         min?: number; max?: number; unit?: string; choices?: string[]; needsOption?: string; jobsDefault?: Option['default'];
+        perGroup?: boolean; inherits?: boolean;
     }
     interface QueueRow extends Limits {
         id: string; name: string; partitions: number; retainedBytes: number; messages: Load; oldestSeconds: number | null;
         pushed: number; consumed: number; waitingPolls: number; leases: number; oldestLeaseSeconds: number; noWorker?: boolean;
     }
     interface QueueList { queues: QueueRow[]; total: number; timestamp: string }
-    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown>; route?: Route; routeCounts?: RouteCounts }
+    interface Queue { totals: Load; held?: number; retainedBytes: number; options: Limits & Record<string, unknown>; route?: Route; routeCounts?: RouteCounts; groupOptions?: Record<string, GroupOptions> }
+    type GroupOptions = Record<string, unknown>;
     type Source = string | { queue: string; where: string };
     interface Route { from?: RouteLink[]; partitionBy?: string; readers?: RouteLink[] }
     interface RouteCount { queue: string; judged: number; matched: number }
@@ -42,13 +44,13 @@ declare namespace Api {
     interface Group {
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
-        expiredUnread?: number; lastExpiredAt?: string; reader?: string; awaitsFirstPop?: boolean;
+        expiredUnread?: number; lastExpiredAt?: string; reader?: string; awaitsFirstPop?: boolean; ownOptions?: GroupOptions; notSubscribed?: boolean;
     }
     interface LagPoint { timestamp: string; totalLag: number; maxTimeLag: number }
     interface GroupProgress extends LagPoint {
         consumerGroup: string; queueName: string; paused: boolean; queuePaused: boolean; partitionsWithLag: number; partitionCount: number;
         lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean; reader?: string;
-        awaitsFirstPop?: boolean;
+        awaitsFirstPop?: boolean; options: GroupOptions; ownOptions?: GroupOptions; notSubscribed?: boolean;
     }
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;

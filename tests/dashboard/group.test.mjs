@@ -104,6 +104,26 @@ describe("a group's page", () => {
         assert.equal(await page.getByRole('button', { name: 'Pause' }).count(), 0);
     });
 
+    it("marks, edits and removes a group's own options", async () => {
+        const other = unique();
+        await c.queen.configure(other, { retryLimit: 5, rateLimit: { messages: 1, perSeconds: 9 } });
+        await c.queen.post(`/api/v1/consumer-groups/${encodeURIComponent(consumerGroup)}/queues/${other}/configure`, { options: { leaseTime: 7 } });
+        await ui.visit('queue', { queue: other, tab: 'options' });
+        await ui.follow(consumerGroup);
+        await ui.sees('This group has only options so far.');
+        await ui.sees('5 inherited', ui.figure('retryLimit'));
+        await ui.press('Edit options');
+        await page.getByLabel('leaseTime').fill('');
+        await page.getByLabel('retryLimit').fill('9');
+        await page.getByLabel('No limit').check();
+        await ui.confirm('Options of', 'Save', 'Saved the options.');
+        await ui.sees('9 own', ui.figure('retryLimit'));
+        assert.deepEqual([await ui.figure('leaseTime').innerText(), await ui.figure('rateLimit').innerText()], ['300 inherited', 'false own']);
+        await ui.press('Remove');
+        await ui.confirm('Its own options are deleted', 'Remove', 'Removed the group.');
+        await ui.sees('Consumer group not found in this queue');
+    });
+
     it('says so if the queue has no such group', async () => {
         await ui.visit('group', { queue, consumerGroup: 'unknown' });
         await ui.sees('Consumer group not found in this queue');

@@ -4,6 +4,7 @@ import { count, groupPhrase, localTime, number, offsetText } from '../core/forma
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { choice, cursorEffects, facts, field, notice } from '../ui/parts.js';
+import { loadQueue, ownOptionsOf } from './queue.js';
 
 /** @param {string} title @param {string} route @param {object} target @param {Api.SeekPlan} plan */
 function confirmSeek(title, route, target, plan) {
@@ -95,21 +96,29 @@ function inUseWarning({ paused, leases, lastActiveAt }) {
         + 'Removing it can make its consumers process messages twice or miss them, and does not get rid of a failing message.';
 }
 
+/** @param {Api.WhyGroup} group */
+function removalEffects(group) {
+    return [
+        !group.idle && notice('bad', inUseWarning(group)),
+        el('p', '', `The group loses its position, with ${count(group.pending, 'message')} pending. Retention no longer waits for it.`),
+        el('p', '', 'Stop its consumers first. The next pop creates the group again, with this result:'),
+        facts({ 'Messages skipped': number(group.skippedIfRemoved), 'Messages delivered again': `${group.removalExact ? '' : 'up to '}${number(group.redeliveredIfRemoved)}` }),
+    ];
+}
+
 /** @param {string} queue @param {string} group */
 export async function removeGroup(queue, group) {
-    /** @type {Api.Why} */
-    const why = await get(path`resources/queues/${queue}/why`, { consumerGroup: group, limit: 1 });
-    const found = why.groups.find(({ name }) => name === group);
-    if (!found) throw new Error('The group no longer consumes this queue.');
+    /** @type {[Api.Why, Api.Queue]} */
+    const [why, stored] = await Promise.all([get(path`resources/queues/${queue}/why`, { consumerGroup: group, limit: 1 }), loadQueue(queue)]);
+    const found = why.groups.find(({ name }) => name === group), ownOptions = ownOptionsOf(stored, group);
+    if (!found && !ownOptions) throw new Error('The group no longer consumes this queue.');
     ask({
         title: `Remove ${groupPhrase(group)} from ${queue}?`,
         body: [
-            !found.idle && notice('bad', inUseWarning(found)),
-            el('p', '', `The group loses its position, with ${count(found.pending, 'message')} pending. Retention no longer waits for it.`),
-            el('p', '', 'Stop its consumers first. The next pop creates the group again, with this result:'),
-            facts({ 'Messages skipped': number(found.skippedIfRemoved), 'Messages delivered again': `${found.removalExact ? '' : 'up to '}${number(found.redeliveredIfRemoved)}` }),
+            found && removalEffects(found),
+            ownOptions && el('p', '', `Its own options are deleted: ${Object.keys(ownOptions).join(', ')}.`),
         ],
-        confirm: found.idle ? 'Remove' : 'Remove anyway',
+        confirm: found?.idle === false ? 'Remove anyway' : 'Remove',
         danger: true,
         async run() {
             await remove(path`consumer-groups/${group}/queues/${queue}`);

@@ -1,14 +1,14 @@
-// Creates a queue, changes its options, and pauses it.
+// Creates a queue, changes its options or those of a group, and pauses it.
 import { address } from '../core/address.js';
-import { get, postWithWarning } from '../core/api.js';
-import { count } from '../core/format.js';
+import { get, path, postWithWarning } from '../core/api.js';
+import { count, groupPhrase } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { ask, show, toast } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { newQueueFields, optionFields } from '../ui/option_fields.js';
 import { refresh } from '../ui/panel.js';
 import { field, notice } from '../ui/parts.js';
-import { loadQueue } from './queue.js';
+import { loadQueue, ownOptionsOf } from './queue.js';
 
 /** @returns {Promise<Api.Option[]>} */
 const describeOptions = async () => (await get('resources/queue-options')).options;
@@ -30,8 +30,9 @@ function report(result, warning) {
  * @param {import('../ui/dom.js').Content} question.body
  * @param {string} question.confirm
  * @param {() => Record<string, unknown>} question.changes
- * @param {string} question.result */
-function askToConfigure(queue, stored, { title, body, confirm, changes, result }) {
+ * @param {string} question.result
+ * @param {string} [question.group] whose options change, in place of the queue's */
+function askToConfigure(queue, stored, { title, body, confirm, changes, result, group }) {
     const override = stored.protected === true;
     if (!mayConfigure(stored)) throw new Error('This queue is protected. Only an admin can change its options.');
     ask({
@@ -43,7 +44,10 @@ function askToConfigure(queue, stored, { title, body, confirm, changes, result }
             // configure would bring back a deleted queue, and answers 200 for a protected one that it left alone.
             const current = await loadQueue(queue);
             if (current.options.protected && !override) throw new Error('The queue was protected meanwhile, and nothing was saved.');
-            const { warning } = await postWithWarning('configure', { queue, options: changes(), ...(override && { override }) });
+            const request = { options: changes(), ...(override && { override }) };
+            const { warning } = await (group === undefined
+                ? postWithWarning('configure', { queue, ...request })
+                : postWithWarning(path`consumer-groups/${group}/queues/${queue}/configure`, request));
             return () => {
                 report(result, warning);
                 refresh();
@@ -88,6 +92,22 @@ export async function editOptions(queue, part) {
     });
 }
 
+/** @param {string} queue @param {string} group */
+export async function editGroupOptions(queue, group) {
+    const [described, stored] = await Promise.all([describeOptions(), loadQueue(queue)]);
+    const inherited = described.filter(({ perGroup }) => perGroup)
+        .map((option) => ({ ...option, default: stored.options[option.name] ?? option.default, inherits: true }));
+    const { element, changes } = optionFields(inherited, ownOptionsOf(stored, group) ?? {});
+    askToConfigure(queue, stored.options, {
+        title: `Options of ${groupPhrase(group)} in ${queue}`,
+        body: [el('p', '', "A value applies only to this group. An empty field inherits the queue's value."), element],
+        confirm: 'Save',
+        changes,
+        result: 'Saved the options.',
+        group,
+    });
+}
+
 /** @param {string} queue */
 export const editLimits = (queue) => editOptions(queue, {
     title: 'Limits',
@@ -114,7 +134,7 @@ export const setMaxDeliveries = (queue) => editOptions(queue, {
     title: 'Delivery limit',
     purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '
         + 'becomes a dead letter, or is dropped if dead letters are off. '
-        + 'This applies to every group of the queue, and a slow consumer counts like a crashed one.',
+        + 'This applies to every group without a limit of its own, and a slow consumer counts like a crashed one.',
     names: ['maxDeliveries'],
     proposed: { maxDeliveries: 2 },
 });

@@ -10,6 +10,9 @@ import { cursorEffects, field, notice, textField } from '../ui/parts.js';
 /** @param {string} queue @returns {Promise<Api.Queue>} */
 export const loadQueue = (queue) => get(path`resources/queues/${queue}`, { limit: 1 });
 
+/** @param {Api.Queue} queue @param {string} group */
+export const ownOptionsOf = ({ groupOptions = {} }, group) => (Object.hasOwn(groupOptions, group) ? groupOptions[group] : undefined);
+
 export function pushMessage(toQueue = '') {
     ask({
         title: 'Push a test message',

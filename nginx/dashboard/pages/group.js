@@ -1,10 +1,12 @@
 // One consumer group in one queue: its figures, its lag over time, and its position in each partition.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
+import { editGroupOptions } from '../actions/options.js';
 import { get, path } from '../core/api.js';
 import { count, duration, groupName, isReaderGroup, localTime, NONE, number, offsetText, since } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
+import { groupOptionFacts } from '../ui/group_options.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
@@ -38,8 +40,9 @@ function readerNotice({ reader, queueName }) {
 }
 
 /** @param {Api.GroupProgress} progress */
-function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFirstPop }) {
+function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFirstPop, notSubscribed }) {
     return [
+        notSubscribed && notice('info', 'This group has only options so far. Its first pop chooses where it starts, and retention does not wait for it until then.'),
         awaitsFirstPop && notice('info', 'This group has not popped this queue yet. It keeps its place, and retention waits for it. '
             + 'It counts for maxSize and flows only where a seek has placed it.'),
         paused && notice('warn', 'This group is paused. It keeps its position, and receives no messages.',
@@ -120,12 +123,14 @@ export function groupPage(query) {
     function render(progress) {
         pause.hidden = progress.paused;
         history.add(progress);
-        return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts);
+        return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts,
+            progress.reader === undefined && groupOptionFacts(progress));
     }
 
     return [
         heading(groupName(consumerGroup), ['Consumer group of ', queueLink(queue)], history.rangeChoice,
             isAdmin() && !isReaderGroup(consumerGroup) && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
+            mayWrite() && !isReaderGroup(consumerGroup) && action('Edit options', () => editGroupOptions(queue, consumerGroup)),
             mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
         panel(load, render, { live: true }),
         el('div', 'group-partitions', partitionListing(query, route)),

@@ -28,7 +28,7 @@ export function groupListing(query, ordered = true) {
         render: (rows) => table(rows, [
             ['Group', (row) => [groupLink(row.queueName, row.name),
                 row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')],
-                row.awaitsFirstPop && [' ', badge('no_pop_yet')]]],
+                (row.awaitsFirstPop || row.notSubscribed) && [' ', badge('no_pop_yet')], row.ownOptions && [' ', badge('own_options')]]],
             ['Queue', (row) => [queueLink(row.queueName), noWorkerBadge(row.queueName, row)]],
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],

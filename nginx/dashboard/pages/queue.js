@@ -9,6 +9,7 @@ import { isJobQueue } from '../core/jobs.js';
 import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
+import { groupOptionTable } from '../ui/group_options.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
 import { buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
@@ -66,9 +67,10 @@ function leaseListing({ queue }) {
 
 /** @param {Record<string, string>} query */
 function optionList({ queue }) {
-    return el('div', 'card options', panel(() => loadQueue(queue), ({ options }) => [
+    return el('div', 'card options', panel(() => loadQueue(queue), ({ options, groupOptions }) => [
         mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
         facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value, null, 1))]))),
+        groupOptions && groupOptionTable(queue, groupOptions),
     ]));
 }
 

@@ -67,21 +67,27 @@ function sourcesControl({ name }, value) {
 }
 
 /** @param {Api.Option} option @param {unknown} value @returns {Control} */
-function choiceControl({ name, choices, default: usual }, value) {
-    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, `Default (${usual})`),
+function choiceControl({ name, choices, default: usual, inherits }, value) {
+    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, `${inherits ? 'Inherited' : 'Default'} (${usual})`),
         choices?.map((word) => el('option', { value: word, selected: word === value }, word)));
     return { element: el('div', 'control', select), read: () => select.value || null };
 }
 
 /** Half a rate is sent too, so that the broker names the missing part.
  * @param {Api.Option} option @param {unknown} value @returns {Control} */
-function rateControl({ name }, value) {
-    const rate = /** @type {Api.Rate | null | undefined} */ (value);
-    const messages = numberInput(`${name} messages`, rate?.messages), seconds = numberInput(`${name} seconds`, rate?.perSeconds);
-    return {
-        element: el('div', 'control rate', messages, 'per', seconds, 'seconds'),
-        read: () => (messages.value || seconds.value ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null),
-    };
+function rateControl({ name, default: usual, inherits }, value) {
+    const rate = /** @type {Api.Rate | undefined} */ (value || undefined), inherited = /** @type {Api.Rate | null} */ (usual);
+    const messages = numberInput(`${name} messages`, rate?.messages, String(inherited?.messages ?? ''));
+    const seconds = numberInput(`${name} seconds`, rate?.perSeconds, String(inherited?.perSeconds ?? ''));
+    const unlimited = el('input', { type: 'checkbox', checked: value === false });
+    const fields = el('div', 'control rate', messages, 'per', seconds, 'seconds');
+    unlimited.onchange = () => { fields.inert = unlimited.checked; };
+    fields.inert = unlimited.checked;
+    function read() {
+        if (unlimited.checked) return false;
+        return messages.value || seconds.value ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null;
+    }
+    return { element: inherits ? el('div', '', fields, el('label', 'control', unlimited, 'No limit')) : fields, read };
 }
 
 const CONTROLS = {
