@@ -1325,7 +1325,7 @@ paths:
       operationId: applyQueues
       summary: Make the named queues match a file
       description: |
-        One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options and schedules that a named queue does not list are reset or removed.
+        One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options, groups' options and schedules that a named queue does not list are reset or removed.
         Pauses and other queues stay. An unknown field or a number outside its range gets 400, and a change of a protected queue's options 409. See recipes/queue-file.md.
 
         Sources and their readers may stand in any order. A fault in a route has the code that configureQueue gives it, and `where`, `partitionBy` or `start` without `from` gets 400.
@@ -1480,6 +1480,7 @@ paths:
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
                   route: {$ref: '#/components/schemas/QueueRoute'}
                   routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
+                  groupOptions: {type: object, description: 'The own options of each group that has some.', additionalProperties: {$ref: '#/components/schemas/GroupOptions'}}
                   cleanup:
                     description: Present while the keeper finishes a clear or the deletion of a group.
                     type: object
@@ -2463,6 +2464,8 @@ paths:
                   type: object
                   properties:
                     conflation: {type: boolean}
+                    ownOptions: {$ref: '#/components/schemas/GroupOptions'}
+                    notSubscribed: {$ref: '#/components/schemas/NotSubscribed'}
                     paused: {type: boolean, description: Present only when true.}
                     reader: {$ref: '#/components/schemas/GroupReader'}
                     expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
@@ -2576,6 +2579,9 @@ paths:
                   paused: {type: boolean}
                   queuePaused: {type: boolean}
                   awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
+                  options: {$ref: '#/components/schemas/GroupOptions', description: All that are in force}
+                  ownOptions: {$ref: '#/components/schemas/GroupOptions'}
+                  notSubscribed: {$ref: '#/components/schemas/NotSubscribed'}
                   totalLag: {type: integer}
                   maxTimeLag: {type: integer, description: 'The age in seconds of the oldest pending message, less the time for which delayedProcessing or windowBuffer holds it.'}
                   partitionsWithLag: {type: integer}
@@ -2756,6 +2762,45 @@ paths:
                   redelivered: {type: integer}
                   leases: {type: integer}
                   newCursors: {type: integer}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/consumer-groups/{group}/queues/{queue}/configure:
+    post:
+      operationId: configureGroup
+      summary: Set the options in which a group differs from its queue
+      description: |
+        Values, warnings and protection are those of configureQueue. `null` inherits the queue's value again. An option that only a queue has gets 400, as does the group of a reading queue.
+        The call does not subscribe the group. Up to 200 groups of a queue can have options.
+      tags: [Consumer groups]
+      x-access: read-write
+      parameters:
+        - $ref: '#/components/parameters/groupInPath'
+        - $ref: '#/components/parameters/queueInPath'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [options]
+              properties:
+                options: {$ref: '#/components/schemas/GroupOptions'}
+                mode: {type: string, enum: [merge, replace], description: 'With replace, the group inherits every option that the call omits.'}
+                override: {type: boolean, description: Lets an admin change a group of a protected queue.}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [configured, queue, consumerGroup, options, ownOptions]
+                properties:
+                  configured: {type: boolean}
+                  queue: {type: string}
+                  consumerGroup: {type: string}
+                  options: {$ref: '#/components/schemas/GroupOptions', description: All that are in force}
+                  ownOptions: {$ref: '#/components/schemas/GroupOptions'}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}/pause:
@@ -6362,7 +6407,7 @@ components:
                   type: object
                   properties:
                     queue: {type: string}
-                    kind: {type: string, enum: [queue, option, schedule], description: queue means that it was created.}
+                    kind: {type: string, enum: [queue, option, group, schedule], description: queue means that it was created. A group's values are all its own options.}
                     name: {type: string, description: The option or the key}
                     from: {description: The old value or schedule; null if there was none}
                     to: {description: The new value or schedule; null if there is none}
@@ -6879,6 +6924,7 @@ components:
         optional: {type: boolean, description: A queue reports the option only when it is set.}
         keptByReplace: {type: boolean}
         hasEffect: {type: boolean}
+        perGroup: {type: boolean, description: Present if a group may have its own value.}
         jobsDefault: {description: 'The default under the profile jobs, if that sets one.'}
         needsOption: {type: string, description: The option has no effect until this other option is true.}
         section: {type: string}
@@ -7043,6 +7089,22 @@ components:
         transactionId: {type: string}
         state: {$ref: '#/components/schemas/JobState'}
         changed: {type: boolean, description: false if the job was in that state already.}
+    GroupOptions:
+      type: object
+      properties:
+        leaseTime: {type: [integer, 'null'], format: int32}
+        maxConcurrency: {type: [integer, 'null'], minimum: 0, maximum: 1000000}
+        rateLimit: {description: 'A RateLimit, or false for no limit.'}
+        retryLimit: {type: [integer, 'null'], format: int32}
+        retryMode: {type: [string, 'null'], enum: [inOrder, later, null]}
+        retryScope: {type: [string, 'null'], enum: [batch, message, null]}
+        retryDelay: {type: [integer, 'null'], format: int32}
+        retryBackoff: {type: [integer, 'null'], minimum: 1, maximum: 100}
+        retryDelayMax: {type: [integer, 'null'], minimum: 1, maximum: 2147483647}
+        maxDeliveries: {type: [integer, 'null'], minimum: 0, maximum: 1000000}
+    NotSubscribed:
+      type: boolean
+      description: Present if the group has only options so far. A list with `queue`, but neither `count` nor `consumerGroup`, leaves it out, because job workers choose their group from that list.
     GroupPause:
       type: object
       required: [success, queue, consumerGroup, paused, changed]
@@ -7117,6 +7179,7 @@ components:
         type: object
         properties:
           options: {$ref: '#/components/schemas/QueueOptions'}
+          groups: {type: object, description: 'By name, up to 2,000 in a file. A definition takes none.', propertyNames: {$ref: '#/components/schemas/Name'}, additionalProperties: {type: object, properties: {options: {$ref: '#/components/schemas/GroupOptions'}}}}
           schedules: {type: object, description: By key, propertyNames: {$ref: '#/components/schemas/Name'}, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
     SchedulePause:
       type: object
@@ -7588,3 +7651,5 @@ components:
         paused: {type: boolean, description: Present only when true.}
         queuePaused: {type: boolean, description: Present only when true.}
         awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
+        ownOptions: {$ref: '#/components/schemas/GroupOptions'}
+        notSubscribed: {$ref: '#/components/schemas/NotSubscribed'}

@@ -130,6 +130,8 @@ export const byQueue = {
         [`${V1}/consumer-groups/g/queues/${w.queue}/seek`, (r) => r.partitionsUpdated === 1, { toEnd: true }]],
     'POST api/v1/consumer-groups/:/queues/:/partitions/:/seek': (w) => [
         [`${V1}/consumer-groups/g/queues/${w.queue}/partitions/${w.mark}/seek`, (r) => r.updated, { toEnd: true }]],
+    'POST api/v1/consumer-groups/:/queues/:/configure': (w) => [
+        [`${V1}/consumer-groups/g/queues/${w.queue}/configure`, (r) => r.queue === w.queue && r.ownOptions.retryLimit === 9, { options: { retryLimit: 9 } }]],
     'POST api/v1/consumer-groups/:/queues/:/pause': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}/pause`, (r) => r.paused && r.changed]],
     'POST api/v1/consumer-groups/:/queues/:/resume': (w) => [[`${V1}/consumer-groups/g/queues/${w.queue}/resume`, (r) => !r.paused && r.queue === w.queue]],
     'POST api/v1/consumer-groups/:/queues/:/partitions/:/end-lease': (w) => [{ dryRun: true }, {}]

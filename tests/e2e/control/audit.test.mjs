@@ -58,6 +58,8 @@ const audited = {
         { message: 'group.seek', count: '1', queue: QUEUE, group: 'g', to: 'end' }],
     'POST api/v1/consumer-groups/:/queues/:/partitions/:/seek': (w) => [`${V1}/consumer-groups/g/queues/${QUEUE}/partitions/${w.mark}/seek`, { timestamp: PAST },
         { message: 'group.seek', count: '1', partition: w.mark, to: PAST }],
+    'POST api/v1/consumer-groups/:/queues/:/configure': () => [`${V1}/consumer-groups/g/queues/${QUEUE}/configure`, { options: { retryLimit: 9 } },
+        { message: 'group.configure', count: '1', queue: QUEUE, group: 'g', changes: 'retryLimit' }],
     'POST api/v1/consumer-groups/:/queues/:/pause': () => [`${V1}/consumer-groups/g/queues/${QUEUE}/pause`, undefined,
         { message: 'group.pause', count: '1', queue: QUEUE, group: 'g' }],
     'POST api/v1/consumer-groups/:/queues/:/resume': async (w) => {

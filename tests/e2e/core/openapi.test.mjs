@@ -170,6 +170,8 @@ describe('the OpenAPI document', () => {
             [`GET pop/queue/${queue}?consumerGroup=h&subscriptionMode=all`, 'dead'], [`POST dlq/${w.letterId}/replay`, 'otherGroups', {}],
             ['POST configure', 'rateLimit', { queue, options: limits }], ['POST configure', 'already exists', { queue, mode: 'create' }],
             [`POST ${group}/pause`, 'changed'], [`POST consumer-groups/new/queues/${queue}/pause`, 'changed'],
+            [`POST consumer-groups/new/queues/${queue}/configure`, 'ownOptions', { options: { rateLimit: false } }],
+            [`GET consumer-groups/new/queues/${queue}`, 'notSubscribed'], [`GET export?queue=${queue}`, 'groups'],
             ['GET resources/queues', 'rateLimit'], [`GET resources/queues/${queue}`, 'rateLimit'], [why, 'explanation'],
             ['GET consumer-groups', 'paused'], ['GET consumer-groups/g', 'paused'], ['GET consumer-groups/new', 'paused'],
         ]) {

@@ -69,6 +69,7 @@ describe('least privilege', () => {
         await schedules.makeDue(instance, 'flow', 0);
         await schedules.fired(queen, 'flow', 'k', 0);
         const tick = `k@${schedules.past(0)}`;
+        await call('POST', 'consumer-groups/g/queues/flow/configure', { options: { retryLimit: 9 } });
         await call('POST', 'consumer-groups/g/queues/flow/pause');
         await queen.nothing('flow', group);
         await call('POST', 'consumer-groups/g/queues/flow/resume');
