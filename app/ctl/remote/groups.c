@@ -131,7 +131,8 @@ bool command_unsubscribe(struct client *client, const struct options *options)
                   default_group_as("The default group", name), options->queue,
                   answer_int(group, "totalLag"));
     if (!answer_is_true(group, "notSubscribed"))
-        unsubscribe_announce(&client->arena, default_group_as("the default group", name), diagnosis);
+        unsubscribe_announce(&client->arena, default_group_as("the default group", name),
+                             diagnosis);
     if (answer_has(group, "ownOptions"))
         terminal_note("Its own options are deleted: %s",
                       answer_compact(&client->arena, answer_get(group, "ownOptions")));

@@ -57,7 +57,8 @@ void source_doubt_name(const struct source *source)
         report_note("warning: the queue name \"%s\" has %s", source->name, doubt);
 }
 
-/* The option as it applies to the source's group. `queue` is the broker's answer about the queue. */
+/* The option as it applies to the source's group. `queue` is the broker's answer about the queue.
+ */
 static struct json_value source_option(const struct source *source, struct json_value queue,
                                        const char *name)
 {

@@ -22,12 +22,12 @@ struct source {
     bool rate_limited;   /* a pop may be empty although jobs are ready */
     bool paused;
     bool has_group_options; /* some group of the queue has options of its own */
-    bool asked;           /* it has a group, and a read of its options has ended in any way */
-    bool missing, known;  /* by the last answer, and by any */
-    uint64_t read_due_ms; /* the earliest time to read the options; NEVER during the request */
-    bool troubled;        /* a job has failed or returned since the last read */
-    uint64_t poll_due_ms; /* the earliest start of a long poll */
-    uint64_t ordered_ms;  /* until when ordered messages are expected; NEVER before any message */
+    bool asked;             /* it has a group, and a read of its options has ended in any way */
+    bool missing, known;    /* by the last answer, and by any */
+    uint64_t read_due_ms;   /* the earliest time to read the options; NEVER during the request */
+    bool troubled;          /* a job has failed or returned since the last read */
+    uint64_t poll_due_ms;   /* the earliest start of a long poll */
+    uint64_t ordered_ms;    /* until when ordered messages are expected; NEVER before any message */
 };
 
 /* `group` may be NULL. `several`: the worker has other queues too. */

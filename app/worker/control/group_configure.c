@@ -14,7 +14,7 @@ PG_STATEMENT(configure_statement, "group_configure",
              " from queen.group_configure_v1($1, $2, $3::jsonb, $4 <> 0, $5 <> 0)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
-enum { QUEUE, GROUP, BODY }; /* places in call.text */
+enum { QUEUE, GROUP, BODY };  /* places in call.text */
 enum { IS_ADMIN, IS_STRICT }; /* in call.number */
 
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)

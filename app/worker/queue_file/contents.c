@@ -12,8 +12,8 @@
 enum { QUEUES_MAX = 1000, GROUPS_MAX = 2000, SCHEDULES_MAX = 10000 };
 
 #define FILE_FORM                                                                                  \
-    "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},"  \
-    "\"groups\":{\"audit\":{\"options\":{}}},\"schedules\":{\"daily\":{\"cron\":" \
+    "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},"                                       \
+    "\"groups\":{\"audit\":{\"options\":{}}},\"schedules\":{\"daily\":{\"cron\":"                  \
     "\"0 9 * * *\",\"payload\":{}}}}}}"
 
 static int name_order(struct slice a, struct slice b)
@@ -170,9 +170,8 @@ static int groups_read(struct file_queue *queue, struct arena *arena, struct err
 static int queue_read(struct file_queue *queue, struct request *r, struct json_value key,
                       struct json_value value, struct err *err)
 {
-    const struct json_field fields[] = {{"options", &queue->options},
-                                        {"groups", &queue->groups},
-                                        {"schedules", &queue->schedules}};
+    const struct json_field fields[] = {
+        {"options", &queue->options}, {"groups", &queue->groups}, {"schedules", &queue->schedules}};
     if (!json_string(key, request_arena(r), &queue->name, err) ||
         !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
         !object_check(&queue->options, "options", err) ||

@@ -8,7 +8,7 @@ struct file_queue {
     struct slice name; /* stored */
     struct json_value options, schedules;
     struct json_value groups; /* an object with the options of each group */
-    bool encrypted; /* once these options apply; the caller sets it */
+    bool encrypted;           /* once these options apply; the caller sets it */
 };
 
 struct file_schedule {

@@ -36,7 +36,8 @@ void doubts_write(const struct contents *file, struct arena *arena, struct buf *
             if (value.type == JSON_STRING)
                 name_judge(list, queue->name, arena_cstr(arena, json_prose(key, arena)),
                            json_prose(value, arena));
-        for (struct json_iter it = json_iterate(queue->groups); json_next_member(&it, &key, &value);)
+        for (struct json_iter it = json_iterate(queue->groups);
+             json_next_member(&it, &key, &value);)
             name_judge(list, queue->name, "the group", json_prose(key, arena));
     }
     for (size_t i = 0; i < file->schedule_count; i++) {

@@ -123,7 +123,7 @@ describe("configuring a group's options", () => {
         assert.equal((await configure(queue, { retryLimit: 9 }, allowed)).options.retryLimit, 9);
         assert.deepEqual((await configure(queue, { retryLimit: 9 })).warnings, []);
         const lines = c.instance.log('worker').split('\n');
-        const audited = lines.filter((line) => /group\.configure/.test(line) && line.includes(queue));
+        const audited = lines.filter((line) => line.match(`group.configure.*${queue}`));
         assert.equal(audited.length, 1);
         for (const field of ['subject="ops"', 'group="billing"', 'changes="retryLimit"']) {
             assert.ok(audited[0].includes(field), audited[0]);
@@ -200,7 +200,10 @@ describe('a group with options of its own', () => {
         assert.equal(await optionsByGroup(queue), undefined);
         await configure(queue, OWN);
         await configure(queue, { rateLimit: false }, { group: 'audit' });
-        assert.deepEqual(await optionsByGroup(queue), { audit: { rateLimit: false }, billing: OWN });
+        assert.deepEqual(await optionsByGroup(queue), {
+            audit: { rateLimit: false },
+            billing: OWN,
+        });
         assert.deepEqual(warningsOf(await configureQueue(queue, { retryLimit: 4, leaseTime: 5 })), [
             'retryLimit has changed, but not for the groups that have their own: billing',
         ]);
@@ -243,7 +246,8 @@ describe('a group with options of its own', () => {
         assertError(await send(queue, OWN), 400, /200 groups .* which is the limit/);
         await configure(queue, { retryLimit: 1 }, { group: 'g7' });
         groups[0][0] = 'a';
-        assert.equal((await apply({ [queue]: { groups: Object.fromEntries(groups) } })).status, 200);
+        const exchanged = await apply({ [queue]: { groups: Object.fromEntries(groups) } });
+        assert.equal(exchanged.status, 200, exchanged.text);
     });
 });
 
@@ -298,7 +302,8 @@ describe('groups in a queue file', () => {
             [{ retryLimit: 1 }, /group "z": .*"retryLimit" is no field here/],
             [7, /group "z"/],
         ]) {
-            assertError(await apply({ [queue]: { groups: { ...GROUPS, z: fault } } }), 400, pattern);
+            const groups = { ...GROUPS, z: fault };
+            assertError(await apply({ [queue]: { groups } }), 400, pattern);
         }
         const ofReader = { ...GROUPS, '__QUEEN_READER__:z': GROUPS.billing };
         assertError(await apply({ [queue]: { groups: ofReader } }), 400, /:z": .*reading queue/);

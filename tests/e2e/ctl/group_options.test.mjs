@@ -25,7 +25,8 @@ describe("queenctl and a group's options", { concurrency: 4 }, () => {
         const { out } = await ctl(group);
         assert.match(out, /\nleaseTime +90 +seconds +group\n[^]*\nretryLimit +5 +retries +queue\n/);
         assert.doesNotMatch(out, /maxSize/);
-        assert.match((await ctl(['configure', queue])).out, /\nleaseTime +300 +seconds +eu.billing\n/);
+        const ofQueue = await ctl(['configure', queue]);
+        assert.match(ofQueue.out, /\nleaseTime +300 +seconds +eu.billing\n/);
         assert.match((await ctl(['lag', queue])).out, /no pop yet, own options/);
         await ctl([...group, 'leaseTime=null']);
         const { ownOptions } = JSON.parse((await ctl([...group, '--json'])).out);
