@@ -6,7 +6,7 @@ import { count, duration, groupName, isReaderGroup, localTime, NONE, number, off
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { groupOptionFacts } from '../ui/group_options.js';
+import { groupOptionCard } from '../ui/group_options.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
@@ -111,7 +111,7 @@ export function groupPage(query) {
     if (!queue || !consumerGroup) return heading('Consumer group', link('Choose a group', 'groups'));
     const route = path`consumer-groups/${consumerGroup}/queues/${queue}`;
     const pause = Object.assign(action('Pause', () => setGroupPaused(queue, consumerGroup, true)), { hidden: true });
-    const history = lagHistory(`${route}/lag`, query);
+    const history = lagHistory(`${route}/lag`, query), options = groupOptionCard();
 
     /** @returns {Promise<Api.GroupProgress>} */
     async function load() {
@@ -123,8 +123,8 @@ export function groupPage(query) {
     function render(progress) {
         pause.hidden = progress.paused;
         history.add(progress);
-        return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts,
-            progress.reader === undefined && groupOptionFacts(progress));
+        if (progress.reader === undefined) options.show(progress);
+        return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts);
     }
 
     return [
@@ -134,5 +134,6 @@ export function groupPage(query) {
             mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
         panel(load, render, { live: true }),
         el('div', 'group-partitions', partitionListing(query, route)),
+        options.element,
     ];
 }

@@ -68,7 +68,7 @@ function sourcesControl({ name }, value) {
 
 /** @param {Api.Option} option @param {unknown} value @returns {Control} */
 function choiceControl({ name, choices, default: usual, inherits }, value) {
-    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, `${inherits ? 'Inherited' : 'Default'} (${usual})`),
+    const select = el('select', { ariaLabel: name }, el('option', { value: '' }, `${inherits ? 'Inherit' : 'Default'} (${usual})`),
         choices?.map((word) => el('option', { value: word, selected: word === value }, word)));
     return { element: el('div', 'control', select), read: () => select.value || null };
 }
@@ -87,7 +87,7 @@ function rateControl({ name, default: usual, inherits }, value) {
         if (unlimited.checked) return false;
         return messages.value || seconds.value ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null;
     }
-    return { element: inherits ? el('div', '', fields, el('label', 'control', unlimited, 'No limit')) : fields, read };
+    return { element: inherits ? el('div', 'stack', fields, el('label', 'control', unlimited, 'No limit')) : fields, read };
 }
 
 const CONTROLS = {
