@@ -139,6 +139,12 @@ const CALLS = {
         send: (QueueName) => new Sqs(queen).call('CreateQueue', { QueueName }),
         check: async (queue) => assert.equal((await read(`resources/queues/${queue}`)).options.profile, 'jobs'),
     },
+    'group-configure': {
+        statement: /group_configure/,
+        prepare: (queue) => queen.push(queue, ['a']),
+        send: (queue) => queen.post(`/api/v1/consumer-groups/g/queues/${queue}/configure`, { options: { retryLimit: 9 } }),
+        check: async (queue) => assert.deepEqual((await read(`resources/queues/${queue}`)).groupOptions, { g: { retryLimit: 9 } }),
+    },
     'group-pause': {
         statement: /group_pause/,
         prepare: (queue) => queen.push(queue, ['a']),
