@@ -160,9 +160,10 @@ tags:
 
       ## maxDeliveries
 
-      queues.md lists the three steps. A seek, a clear or a manual dead letter resets the count. If dead letters are off, step 2 drops the message.
+      queues.md lists the two steps. A seek, a clear or a manual dead letter resets the count. If dead letters are off, step 2 drops the message.
       Consumers that pop with `batch=1` start at step 2, and so does autopilot after the first expiry.
       Leases that expired before the option was set count for step 1, but not for step 2. A lease that an admin ends counts as expired.
+      A suspect waits for a delivery apart from the others for at most ten lease times, or five minutes if that is longer. `why` shows the cause `crash_loop/turn`.
       The option does not apply to `autoAck` pops, which hold no lease, or to conflating groups, which move on when a newer message arrives.
 
       ## Pauses
@@ -1624,7 +1625,7 @@ paths:
         `otherPartitions` the lease covers. The head is the only suspect if `headOnly` is true.
 
         Set `maxDeliveries` on the queue. It takes effect in a running loop, and finds the message by delivering the batch one message at a time.
-        Messages that share a crashing process with it can be dead-lettered too, if they are still in progress at every crash.
+        Messages of other queues or groups that share the crashing process can be dead-lettered too.
 
         If an ack or a transaction arrives after its lease has expired, the consumer is alive. The entry then has `"slowConsumer":true` and is no `crash_loop`, until a batch ends in time
         or two more leases expire without such an ack. Raise `leaseTime`, renew the lease or pop a smaller batch. `maxDeliveries` would make dead letters of healthy messages.

@@ -301,6 +301,9 @@ create table queen.log_groups (
     cursors_epoch bigint,
     keeps_state boolean,                     -- a stream query has stored state with one of its jobs, so it reads jobs in order
     sought_at timestamptz,                   -- its last seek, which resting partitions do not record
+    crashed_at timestamptz,                  -- its last verdict on a suspect that had company (functions/suspects/README.md)
+    turn_sought_at timestamptz,              -- when a suspect last looked for its turn
+    turn_line_ends_at timestamptz,           -- the latest look that a waiting suspect was given
     primary key (queue_id, consumer_group),
     unique (id),
     foreign key (queue_id) references queues(id) on delete cascade
@@ -418,7 +421,16 @@ create type queen.lease_expiries as (
     alone int,           -- those that held nothing else
     single_upto bigint,  -- messages up to this offset are delivered singly; NULL = none
     exhausted boolean,   -- the head is to become a dead letter
-    spans int8range[]    -- the offsets of the last expired leases that held the head, for deliveryAttempt
+    spans int8range[],   -- the offsets of the last expired leases that held the head, for deliveryAttempt
+    reprieve reprieve    -- of the head
+);
+
+-- The deliveries that a message has got beyond maxDeliveries (functions/suspects/README.md).
+create type queen.reprieve as (
+    count int,
+    expiries int,             -- it is judged again when it has so many
+    waits_since timestamptz,  -- for its turn; NULL = it does not wait
+    waits_until timestamptz   -- its next look
 );
 
 -- The error text of a nack.
@@ -540,6 +552,7 @@ create table queen.log_jobs (
     blob bytea,                           -- a segment with this one message
     reason text,                          -- of a row at infinity that nobody has cancelled (functions/jobs/README.md)
     progress bytea,                       -- of its last attempt, stored like a payload
+    reprieve reprieve,                    -- NULL = it has had none
     primary key (group_id, partition_id, "offset")
 );
 create index log_jobs_by_hash on log_jobs (hash) where coalesce(ended_at, copied_at) is not null or attempts <> 1 or leased_at is null;

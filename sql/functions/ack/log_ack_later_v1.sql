@@ -158,9 +158,9 @@ begin
     on conflict (group_id, partition_id, "offset")
     do update
     set (due_at, leased_at, attempts, failures, expiries, worker_id, hash, last_error, created_at,
-         copied_at, blob, reason)
+         copied_at, blob, reason, reprieve)
         = (excluded.due_at, excluded.leased_at, excluded.attempts, excluded.failures, 0,
-           excluded.worker_id, excluded.hash, excluded.last_error, null, null, null, null);
+           excluded.worker_id, excluded.hash, excluded.last_error, null, null, null, null, null);
 
     -- 4. Move the cursor past them, and end its lease.
     update queen.log_consumers consumer

@@ -11,6 +11,7 @@
 --                 force
 -- Algorithm:  a retry pause is a released_at in the future, before a message whose nack began a
 --             pause.
+--             A suspect that waits for a turn is held until its next look (suspect_turn_v1).
 --             A window ends windowBuffer after its first message, so that a busy partition does not
 --             starve, or when it has 100 messages.
 --             Other times lie in the future only after the clock was set back, and hold nothing.
@@ -37,6 +38,7 @@ as $$
                when h.leased then 'leased'
                when h.halt is not null then h.halt
                when h.paused then 'retry_pause'
+               when h.turn_at > p_now then 'crash_loop'
                when h.delay_end > p_now then 'delayed'
                when h.window_end > p_now then 'window_buffer'
            end,
@@ -47,7 +49,7 @@ as $$
                        least(
                            greatest(p_oldest, p_cursor.released_at),
                            p_now - interval '1 microsecond'),
-                       h.delay_end, h.window_end,
+                       h.delay_end, h.window_end, h.turn_at,
                        case when h.paused then p_cursor.released_at end,
                        p_cursor.lease_expires_at)
            end,
@@ -68,6 +70,10 @@ as $$
                     or (p_cursor.released_signal = 'failed' and p_cursor.batch_retry_count > 0))
                and (p_cursor.committed
                         >= queen.cursor_paused_for_v1(p_cursor)) is not true as paused,
+               case
+                   when p_cursor.batch_end > p_cursor.committed
+                       then (p_cursor.expiries).reprieve.waits_until
+               end as turn_at,
                case
                    when p_queue.delayed_processing > 0
                        then p_oldest + make_interval(secs => p_queue.delayed_processing)

@@ -2,15 +2,17 @@
 --
 -- Parameters: p_claims   in the order of service; p_room  rows at most for all claims; NULL = any
 --                 number
+--             p_rounds   how often it reads on behind rows that have to wait for a turn
 -- Returns:    as log_pop_serve_v1. last_error is '' if there is none.
 -- Algorithm:  a row that still carries a lease has expired, which counts for maxDeliveries only if
 --             the lease held nothing else. So a row with an expiry shares no lease.
 --             Each row brings a whole segment, which the worker unpacks again, so a batch also ends
 --             at 4 MiB of those. A row whose message is gone is deleted, and takes no claim.
 -- Raises:     QE001, see log_auto_ack_check_v1
--- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1
---             and job_auto_ack_add_v1
--- Locks:      log_jobs FOR UPDATE SKIP LOCKED; the caller holds the cursor
+-- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1,
+--             job_auto_ack_add_v1 and suspect_job_judge_v1
+-- Locks:      log_jobs FOR UPDATE SKIP LOCKED, that of suspect_job_judge_v1; the caller holds the
+--             cursor
 create or replace function queen.job_redeliver_v2(
     p_queue queen.queues,
     p_cursor queen.log_consumers,
@@ -18,7 +20,8 @@ create or replace function queen.job_redeliver_v2(
     p_now timestamptz,
     p_claims int[],
     p_pops queen.pop_requests,
-    p_room int default null
+    p_room int default null,
+    p_rounds int default 32
 )
 returns table (
     claim int,
@@ -52,6 +55,8 @@ declare
     v_places tid[]; -- to lease, with their claims
     v_claims int[];
     v_gone tid[];
+    v_verdict text;
+    v_has_waiters boolean := false;
 begin
     -- 1. Add up how many rows the claims take.
     foreach claim in array p_claims loop
@@ -61,7 +66,7 @@ begin
     -- 2. Lock the oldest due rows, read their segments, and deal them to the claims.
     for v_row in
         select due.place, due."offset", due.attempts, due.expiries, due.suspect, due.expired,
-               due.last_error,
+               due.last_error, due.reprieve,
                coalesce(segment.base_offset, due."offset") as base_offset,
                coalesce(due.created_at, segment.created_at) as created_at,
                coalesce(due.blob, segment.blob) as blob,
@@ -70,6 +75,7 @@ begin
         from (
             select job.ctid as place,
                    job."offset", job.attempts, job.last_error, job.created_at, job.blob,
+                   job.reprieve,
                    case when job.leased_at is not null then job end as expired,
                    queen.job_expiries_v1(row(job.*), p_now) as expiries,
                    job.leased_at is not null or job.expiries > 0 as suspect
@@ -93,12 +99,25 @@ begin
         ) as segment
             on (due."offset" <= c_cleared) is not true
     loop
-        -- 2a. Skip a row whose message is gone. Go on to the next claim if this one is full, or if
-        -- the row must have a lease of its own.
+        -- 2a. Skip a row whose message is gone, or that has used up its deliveries and must wait.
+        -- Go on to the next claim if this one is full, or if the row must have a lease of its own.
+        v_verdict := null;
         if v_row.answer is null then
             v_gone := v_gone || v_row.place;
             continue;
-        elsif v_left = 0 or v_row.suspect or v_bytes + v_row.answer > c_bytes then
+        elsif v_row.expiries >= c_max_deliveries
+            and (v_row.expiries < (v_row.reprieve).expiries
+                 and (v_row.reprieve).waits_since is null) is not true
+            and not p_pops.auto_ack[p_claims[v_turn + 1]]
+        then
+            select judged.verdict, judged.place
+            into v_verdict, v_row.place
+            from queen.suspect_job_judge_v1(
+                p_queue, p_cursor.consumer_group, v_row.place, p_now) as judged;
+            v_has_waiters := v_has_waiters or (v_verdict = 'wait') is true;
+            continue when (v_verdict <> 'wait') is not true;
+        end if;
+        if v_left = 0 or v_row.suspect or v_bytes + v_row.answer > c_bytes then
             v_turn := v_turn + 1;
             claim := p_claims[v_turn];
             exit when claim is null;
@@ -116,7 +135,7 @@ begin
         -- large, and leaves the row as it is.
         take := case
             when v_row.answer > p_pops.most_bytes then -v_row.answer
-            when v_row.expiries >= c_max_deliveries and not p_pops.auto_ack[claim] then c_exhausted
+            when v_verdict = 'bury' then c_exhausted
             else 1
         end;
         if take >= 0 and (v_row.expired).leased_at is not null then
@@ -160,8 +179,21 @@ begin
         expiries = queen.job_expiries_v1(row(job.*), p_now),
         renews = null,
         alone = v_dealt[dealt.claim] = 1,
-        progress = null
+        progress = null,
+        reprieve = case
+            when (job.reprieve).waits_since is null then job.reprieve -- else the limit has risen
+        end
     from unnest(v_places, v_claims) as dealt (place, claim)
     where job.ctid = dealt.place;
+
+    -- 5. Serve the claims that waiting rows have left empty. Ordered retries keep their order.
+    if v_has_waiters and v_turn < cardinality(p_claims) and p_rounds > 0 then
+        return query
+        select *
+        from queen.job_redeliver_v2(
+            p_queue, p_cursor, p_group_id, p_now, p_claims[v_turn + 1 :], p_pops,
+            p_room - coalesce(cardinality(v_places || v_gone), 0), p_rounds - 1)
+        where queen.job_cursor_is_v1(c_partition_id, p_cursor.consumer_group);
+    end if;
 end
 $$;

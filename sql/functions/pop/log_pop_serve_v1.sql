@@ -22,14 +22,14 @@
 --             statement: autoAck commits what is delivered, else the batch is leased.
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
 --             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
---             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1.
+--             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1, unless suspect_cursors_admit_v1 reprieves it.
 --             A due retry goes first (job_retries_serve_v2). A job cursor gives nothing here.
 --             With p_queues, log_pop_limited_v1 admits the claims under a limit, and passes them back without it.
 --             A cursor that changed after the statement began is skipped like a locked one, and
 --             what was pushed in between is not in the batch, nor counted by `more`.
 -- Raises:     QE001, see log_auto_ack_check_v1
 -- Tables:     queues, log_partitions, log_segments (read), log_consumers (update), those of lease_partitions_put_v1
--- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of log_pop_limited_v1: never waits.
+-- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of suspect_cursors_admit_v1 and log_pop_limited_v1: never waits.
 create or replace function queen.log_pop_serve_v1(p_claims int[], p_partition_ids uuid[], p_groups text[],
                                                   p_budgets int[], p_lease_seconds int[], p_workers text[],
                                                   p_auto_ack boolean[], p_queues text[],
@@ -49,9 +49,10 @@ declare
     v_retried int[] := '{}';    -- claims
     v_retry queen.served_segment;
     v_limited boolean;
+    v_admitted uuid[] := p_partition_ids;
 begin
     if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
-        where c.jobs_floor < v_now limit 1) then
+        where c.jobs_floor < v_now or (c.expiries).head is not null limit 1) then
         for v_retry in
             select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, p_queues,
                                                      (null, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, null, null, null))
@@ -59,6 +60,7 @@ begin
             return next v_retry;
             v_retried := v_retried || v_retry.claim;
         end loop;
+        v_admitted := queen.suspect_cursors_admit_v1(p_claims, p_partition_ids, p_groups, p_budgets, p_auto_ack, v_now);
     end if;
     if v_retried @> p_claims then
         return;
@@ -91,7 +93,7 @@ begin
                                                queen.batch_dies_whole_v1(row(q.*), u.consumer_group) and not p_auto_ack[u.claim]) end as sizing
         from (
             select t.*, row_number() over (partition by t.partition_id, t.consumer_group order by t.rank) as nth
-            from unnest(p_claims, p_partition_ids, p_groups) with ordinality
+            from unnest(p_claims, v_admitted, p_groups) with ordinality
                  as t (claim, partition_id, consumer_group, rank)
         ) as u
         cross join lateral queen.log_cursor_row_v1(u.partition_id, u.consumer_group) as seen

@@ -12,10 +12,11 @@
 --             then to the next. One statement locks what was dealt, no more than the claims need,
 --             passing over rows that another call holds or has just leased; for those there is another
 --             round. What a locked row really gives is read by log_pop_serve_v1, under the lock.
+--             It also passes over a suspect that has to wait for its turn.
 --             A work list that turns out to be untidy is mended first, and read again.
 --             If all candidates were held, it starts again with more, until the lists have no others.
--- Tables:     those of log_pop_pending_v2 (read) and log_pop_wait_v1
--- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED: never waits.
+-- Tables:     those of log_pop_pending_v2 (read), log_pop_wait_v1 and suspect_cursor_admit_v1
+-- Locks, in order: those of log_pop_wait_v1, log_consumers FOR UPDATE SKIP LOCKED, those of suspect_cursor_admit_v1: never waits.
 create or replace function queen.log_pop_take_v1(p_targets int[], p_queue_ids uuid[], p_partitions text[],
                                                  p_groups text[], p_claim_targets int[], p_budgets int[],
                                                  p_max_partitions int[], p_known_claims int[] default null,
@@ -25,6 +26,7 @@ language plpgsql
 as $$
 #variable_conflict use_column
 declare
+    c_most_suspects constant int := 500; -- each writes the group's row, which gets slower within a transaction
     v_now constant timestamptz := clock_timestamp();
     v_claims int[];         -- claim numbers, target after target
     v_targets int[];        -- candidates: target, partition, messages for sure
@@ -38,6 +40,7 @@ declare
     v_left bigint[];        -- by target: what that claim still wants, in messages and partitions
     v_parts int[];
     v_served boolean := false;
+    v_suspects int := 0;    -- passed over
     v_dealt int[];
     v_taken text[] := '{}'; -- cursor rows, when there are several targets: two may want the same one
     v_key text;
@@ -125,11 +128,11 @@ begin
         exit when v_dealt = '{}';
 
         for v_row in
-            select d.candidate, v_targets[d.candidate] as target
+            select d.candidate, v_targets[d.candidate] as target, c.suspect
             from unnest(v_dealt) with ordinality as d (candidate, ord)
             cross join lateral queen.log_cursor_row_v1(v_ids[d.candidate], p_groups[v_targets[d.candidate]]) as seen
             cross join lateral (
-                select 1 from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
+                select (x.expiries).head is not null as suspect from queen.log_consumers x, queen.claim_hold_v1(x, v_now) as hold
                 where x.ctid = seen.place and hold.reason is null
                 limit 1
                 for update of x skip locked) as c
@@ -142,6 +145,12 @@ begin
                 v_taken[cardinality(v_taken) + 1] := v_key;
             end if;
             claim := v_claims[v_turn[v_target]];
+            if v_row.suspect then
+                if not queen.suspect_cursor_admit_v1(v_ids[v_row.candidate], p_groups[v_target], p_budgets[claim], v_now) then
+                    v_suspects := v_suspects + 1;
+                    continue;
+                end if;
+            end if;
             partition_id := v_ids[v_row.candidate];
             return next;
             v_served := true;
@@ -156,7 +165,7 @@ begin
     end loop;
 
     -- Only while nothing is taken, because SKIP LOCKED would take the rows of this transaction again.
-    for t in 1 .. case when v_served then 0 else coalesce(array_upper(v_last, 1), 0) end loop
+    for t in 1 .. case when v_served or v_suspects > c_most_suspects then 0 else coalesce(array_upper(v_last, 1), 0) end loop
         if v_targets[v_last[t] - p_spare] = t then
             return query
             select * from queen.log_pop_take_v1(p_targets, p_queue_ids, p_partitions, p_groups, p_claim_targets,

@@ -10,7 +10,7 @@
 -- Algorithm:  any message of a batch may have crashed the consumer, so p_max expiries only start
 --             single deliveries. The head is exhausted after p_max expiries alone. A span of one
 --             message may have shared its lease with other partitions, so it counts as alone only
---             if the group pops singly.
+--             if the group pops singly. A reprieve (suspect_judge_v1) raises the head's limit.
 --             Without maxDeliveries only the total is counted, by which why recognises a crash
 --             loop. So a limit that is set later starts single deliveries at once, but gives each
 --             message all its tries.
@@ -33,6 +33,7 @@ begin
     if c_max = 0 then
         v_after.alone := 0;
         v_after.single_upto := null;
+        v_after.reprieve := null;
     end if;
     if p_before.head is distinct from p_head then
         v_after := row(
@@ -41,7 +42,8 @@ begin
                 when p_head between p_before.head and v_after.single_upto then v_after.single_upto
             end,
             false,
-            nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'));
+            nullif(array(select s from unnest(p_before.spans) as s where s @> p_head), '{}'),
+            null);
     end if;
     if p_expired_end >= p_head then
         v_after.total := v_after.total + 1;
@@ -57,7 +59,9 @@ begin
             v_after.single_upto := greatest(v_after.single_upto, p_expired_end);
         end if;
     end if;
-    v_after.exhausted := v_after.alone >= c_max and v_after.single_upto is not null;
+    v_after.exhausted :=
+        v_after.alone >= greatest(c_max, (v_after.reprieve).expiries)
+        and v_after.single_upto is not null;
     return case
         when v_after.total > 0 or num_nonnulls(v_after.single_upto, v_after.spans) > 0 then v_after
     end;

@@ -68,7 +68,8 @@ begin
                             then row(
                                 (consumer.expiries).head,
                                 0, 0, null, false, -- total, alone, single_upto, exhausted
-                                (consumer.expiries).spans)::queen.lease_expiries
+                                (consumer.expiries).spans,
+                                null)::queen.lease_expiries
                     end,
                     shelved = queen.log_unshelve_v1(row(consumer.*))
                 where consumer.partition_id = v_handle.partition_id

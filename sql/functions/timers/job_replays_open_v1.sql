@@ -59,6 +59,7 @@ begin
             attempts = 0,
             failures = 0,
             expiries = 0,
+            reprieve = null,
             leased_at = null,
             ended_at = null,
             worker_id = null,

@@ -31,13 +31,18 @@ as $$
             'batch takes longer than leaseTime. The cause can be any message of the lease, '
             'not only the head.',
             'Set maxDeliveries, for example to 2. Queen then delivers the batch one message at a '
-            'time, and dead-letters only the one that keeps crashing, '
+            'time, and dead-letters the one that keeps crashing, '
             'or drops it if dead letters are off. If the consumer is only slow, raise leaseTime.'),
            ('crash_loop/limited',
             'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages '
             'one at a time and set aside the one that keeps crashing the consumer.',
             'Keep the consumer running. To speed this up, lower maxDeliveries, '
             'or end each lease once its consumer has died.'),
+           ('crash_loop/turn',
+            'This message has used up maxDeliveries, but other messages may have caused its '
+            'crashes. It waits for its turn to run without them.',
+            'Keep the consumer running. The wait ends after ten lease times at most, '
+            'or five minutes if that is longer.'),
            ('crash_loop/conflated',
             'Leases keep expiring: the newest message crashes its consumer, or takes longer than '
             'leaseTime. This group conflates, so maxDeliveries does not apply.',

@@ -286,6 +286,7 @@ begin
                    when behind.behind_retry and verdict.state = 'leased' then '/retry'
                    when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
                    when verdict.state <> 'crash_loop' then ''
+                   when behind.reason = 'crash_loop' then '/turn'
                    when behind.conflated then '/conflated'
                    when queen.delivery_limit_v1(v_queue, behind.consumer_group) is not null
                        then '/limited'

@@ -3,8 +3,8 @@
 --
 -- Parameters: p_offset  only this one; NULL = all
 --             p_limit   most rows: those with a nack or an expired lease first, then the oldest
--- Returns:    reason  leased or retry_pause; NULL = it is ready. blob  its own segment, if it has
---             one
+-- Returns:    reason  leased, retry_pause or crash_loop; NULL = it is ready. blob  its own segment,
+--             if it has one
 -- Algorithm:  of many rows, the oldest usually have enough nacks to fill the page, and the rest is
 --             not read.
 -- Tables:     log_segments, those of jobs_open_v1 (read)
@@ -81,7 +81,11 @@ begin
            job.error as last_error,
            case job.state
                when 'running' then 'leased'
-               when 'retrying' then 'retry_pause'
+               when 'retrying'
+                   then case
+                       when (job.reprieve).waits_since is null then 'retry_pause'
+                       else 'crash_loop'
+                   end
            end as reason,
            case when job.state = 'running' then job.due_at end as leased_until,
            case when job.state = 'retrying' then job.due_at end as paused_until,
