@@ -35,8 +35,10 @@ as $$
             'or drops it if dead letters are off. If the consumer is only slow, raise leaseTime.'),
            ('crash_loop/limited',
             'Leases keep expiring here. maxDeliveries is set, so Queen will deliver these messages '
-            'one at a time and set aside the one that keeps crashing the consumer.',
-            'Keep the consumer running. To speed this up, lower maxDeliveries, '
+            'one at a time and set aside the one that keeps crashing the consumer. It cannot '
+            'tell that one from messages that crash with it if maxDeliveries is 1, or if the cause '
+            'is in another queue or group.',
+            'Keep the consumer running. To speed this up, lower maxDeliveries as far as 2, '
             'or end each lease once its consumer has died.'),
            ('crash_loop/turn',
             'This message has used up maxDeliveries, but other messages may have caused its '

@@ -274,7 +274,7 @@ describe('queenctl work with faulty jobs', { concurrency: 12 }, () => {
                 const { child } = worker;
                 setTimeout(() => (id === 'x' ? child.kill('SIGKILL') : response.end()), id === 'x' ? 1000 : 1500); // the length of a job
             });
-            for (let starts = 0; starts < 6 && worker?.code !== 0; starts++) {
+            for (let starts = 0; starts < 20 && (await c.queen.dlq({ queue })).json.messages.length === 0; starts++) {
                 await hastenJobs(c.queen, queue, 'running');
                 worker = work(t, queue, handler, '--concurrency', '5', '--until-empty');
                 await worker.ended;

@@ -7,7 +7,7 @@ import { ackOf, hastenJobs } from '../../lib/jobs.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const GROUP = { consumerGroup: 'g', subscriptionMode: 'all' };
-const idOf = ({ transactionId, replayOf }) => replayOf ?? transactionId;
+const idOf = ({ data }) => data.t; // a replay has another transactionId
 const idsOf = (messages) => messages.map(idOf).sort();
 const isPoison = (message) => idOf(message).startsWith('poison');
 
@@ -111,8 +111,8 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
     it('buries only its cause among replays', async () => {
         const queue = await filled(singles);
         await ack(await takeAll(queue, 4), 'dlq');
-        await c.queen.post('/api/v1/dlq/replay', { queue });
-        assert.deepEqual(await letters(queue), []);
+        const replay = await c.queen.post('/api/v1/dlq/replay', { queue });
+        assert.deepEqual(await letters(queue), [], replay.text);
         assert.deepEqual([await supervise(queue), await letters(queue)], [['a', 'b', 'c'], ['poison']]);
     });
 

@@ -30,6 +30,20 @@ export const ADMITTED = [
         patches: [['job_flow_v1', /'after', v_job.after,/, "'after', v_job.after, 'strict', true,"]],
     },
     {
+        changelog: 'gets up to three deliveries beyond',
+        example: [
+            { do: 'configure', queue: 'q', options: { leaseTime: 1800, maxDeliveries: 2 } },
+            { do: 'push', items: [{ queue: 'q', partition: 'p', id: 'a' }, { queue: 'q', partition: 'r', id: 'b' }] },
+            ...[1, 2].flatMap(() => [
+                { do: 'pop', queue: 'q', partition: 'p', batch: 1 },
+                { do: 'pop', queue: 'q', partition: 'r', batch: 1 },
+                { do: 'pass', hours: 1 },
+            ]),
+            { do: 'pop', queue: 'q', partition: 'p', batch: 1 },
+        ],
+        patches: [['suspect_is_reprieved_v1', /::int\) = 1/, '::int) >= 1']],
+    },
+    {
         changelog: 'A bulk replay leaves the dead letters of a removed group',
         example: [...DEAD_IN_G, { do: 'removeGroup', queue: 'q', consumerGroup: 'g' }, { do: 'replayDead', queue: 'q', keepId: true }],
         patches: [['dlq_is_stranded_v1', /p_for_group or/, 'not p_for_group and']],

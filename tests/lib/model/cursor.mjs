@@ -1,8 +1,9 @@
 // The model of one group on one partition: deliveries, leases, retries and maxDeliveries.
 // Members are replaced and never changed in place, so that a shallow copy can undo a transaction.
+import { reprieve } from './suspects.mjs';
 
 const NO_FAILURES = { count: 0, offset: null, pausedUntil: 0 };
-const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0 };
+const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0, reprieves: 0 };
 
 /* What a move of each cursor to the offset targetOf(cursor) skips and redelivers. Deleted and unwritten messages are neither. */
 export function countMoves(cursors, targetOf) {
@@ -81,7 +82,7 @@ export class Cursor {
         const from = this.head;
         this.expired = autoAck ? [] : [...this.expired, this.batch].filter((batch) => batch?.end > from);
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
-        else if (this.#countExpiry(size)) {
+        else if (this.#countExpiry(size) && !reprieve(this)) {
             this.queue.saw('maxDeliveries: message given up');
             this.#giveUp(from, this.queue.options.deadLetterQueue);
             return this.pop(lease, parameters);
@@ -115,8 +116,8 @@ export class Cursor {
     /* Returns whether the head has used up maxDeliveries. */
     #countExpiry(size) {
         const { head, batch, flow: { options: { maxDeliveries } } } = this;
-        let { count, alone, singlyUntil } = this.expiries;
-        if (head !== this.expiries.head) count = alone = 0;
+        let { count, alone, singlyUntil, reprieves } = this.expiries;
+        if (head !== this.expiries.head) count = alone = reprieves = 0;
         if (maxDeliveries === 0) {
             this.expiries = { ...NO_EXPIRIES, head, count: batch?.end > head ? count + 1 : count }; // a later limit starts from this count
             return false;
@@ -125,8 +126,8 @@ export class Cursor {
             if (batch.end - batch.from === 1 && (size === 1 || head < singlyUntil)) alone++;
             if (++count >= maxDeliveries) singlyUntil = Math.max(singlyUntil, batch.end);
         }
-        this.expiries = { head, count, alone, singlyUntil };
-        return alone >= maxDeliveries && head < singlyUntil;
+        this.expiries = { head, count, alone, singlyUntil, reprieves };
+        return alone >= maxDeliveries + reprieves && head < singlyUntil;
     }
 
     isolateBatch() {

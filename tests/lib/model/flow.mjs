@@ -4,6 +4,7 @@ export class Flow {
     paused = false;
     own = {}; // the options in which the group differs from its queue
     spent = []; // {at, count} for each delivery under a rateLimit
+    crashedAt = 0; // the event number of its last verdict on a message that had company
     expiredUnread = 0; // the messages that age limits have deleted before the group had finished them
 
     constructor(queue, group) {

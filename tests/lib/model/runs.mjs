@@ -7,6 +7,7 @@ import { it } from 'node:test';
 import { startInstance } from '../instance.mjs';
 import { CLOCK_SETTINGS } from '../internals/clock.mjs';
 import { floorViolations, watchFloors } from '../internals/job_floors.mjs';
+import { skipTurns } from '../internals/suspects.mjs';
 import { startPooledHost } from '../pooled_host.mjs';
 import { Queen } from '../queen.mjs';
 import { SOAK } from '../soak.mjs';
@@ -42,6 +43,7 @@ export async function withTwoHosts({ pooler, ...env }, action) {
         const instance = await startInstance({ env });
         hosts.push(new Queen(instance));
         await watchFloors(instance);
+        await skipTurns(instance);
         const QUEEN_DATABASE_URL = `host=${instance.runDir}/postgres user=queen dbname=queen`;
         if (pooler) pooled = await startPooledHost(instance, pooler, env);
         else hosts.push(new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } })));

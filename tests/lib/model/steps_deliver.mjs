@@ -1,6 +1,7 @@
 // The steps that push and pop. Each takes a Tenant, and returns false if it had nothing to do.
 import { QUEUE_MODE, query, sleep } from '../queen.mjs';
 import { HOUR } from './options.mjs';
+import { mayBeJudged } from './suspects.mjs';
 import { GROUPS } from './tenant.mjs';
 
 export const WAIT = { wait: true, timeout: 60000 };
@@ -63,10 +64,11 @@ export function expectClaims(t, target, received, claims, { autoAck }) {
 }
 
 /* Pops from these cursors of one group. The server chooses among partitions, so this sends as many concurrent pops as drain the choice.
- * Returns false if a limit would not let them. */
+ * Returns false if a limit would not let them, or their order would matter. */
 async function pop(t, path, cursors, parameters) {
     const [{ group, flow }] = cursors;
     if (flow.leavesChoice(cursors, parameters.batch)) return false;
+    if (cursors.some(mayBeJudged) && cursors.length > 1) return false;
     const claims = claim(t, cursors, parameters);
     const count = parameters.partitions ? 1 : Math.max(claims.length, 1);
     const waits = count > 1 || (claims.length > 0 && !parameters.partitions && t.random.chance(0.3));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { routeOf, startRelay } from '../../e2e/docs/relay.mjs';
 import { hastenJobs } from '../../lib/jobs.mjs';
+import { until } from '../../lib/wait.mjs';
 import { jobsOf, startedIds } from '../form.mjs';
 
 export function crashScenarios(form) {
@@ -45,8 +46,14 @@ export function crashScenarios(form) {
         await first.until(() => first.code === null || givenBack.includes(killer));
         form.release(neighbour);
         await first.until(() => first.code === null, 'the crash');
-        for (const queue of queues) await hastenJobs(context.queen, queue, 'running');
-        form.worker(t, queues);
+        let worker = first;
+        await until(async () => { // The killer gets further deliveries if the broker sees its neighbour out.
+            if (worker.code === null) {
+                for (const queue of queues) await hastenJobs(context.queen, queue, 'running');
+                worker = form.worker(t, queues);
+            }
+            return (await get(queues[0], killer)).state === 'dead';
+        }, 'the killer is dead', 60000);
         const jobs = [await ended(queues[0], killer), await ended(queues[0], neighbour), await ended(queues[1], other)];
         assert.deepEqual(jobs.map(({ state }) => state), ['dead', 'completed', 'completed']);
     });

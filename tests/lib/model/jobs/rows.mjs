@@ -2,9 +2,10 @@
 import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
+import { MOST_REPRIEVES } from '../suspects.mjs';
 
 const MESSAGES_FOR_A_ROW = 4; // new messages that earn a due row its delivery
-const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0, failures: 0, expiries: 0, error: undefined, copiedAt: null };
+const NEW_ROW = { dueAt: 0, lease: null, leased: false, alone: true, attempts: 0, failures: 0, expiries: 0, reprieves: 0, judgedAt: 0, error: undefined, copiedAt: null };
 
 const isUnstarted = ({ attempts, copiedAt }) => attempts === 0 && copiedAt === null;
 
@@ -72,10 +73,10 @@ export class Rows {
         if (hasRetries && length + addedReplays > 1) throw new Unspecified('several replays in order, beside retries that have stepped aside');
     }
 
-    /* Those that a pop files as dead letters instead of delivering them. */
+    /* Those that a pop files as dead letters, unless it reprieves them. */
     get exhausted() {
         const { maxDeliveries } = this.cursor.flow.options;
-        return this.servable.filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= maxDeliveries);
+        return this.servable.filter((row) => maxDeliveries > 0 && row.expiries + (row.leased && row.alone) >= Math.max(maxDeliveries, row.judgedAt));
     }
 
     /* The due rows, unless it is the turn of a new message. While both kinds wait, a row follows each pop of new messages,
@@ -110,7 +111,10 @@ export class Rows {
     /* Returns the message as a pop shows it. */
     deliver(row, lease, alone = true) {
         if (row.leased) this.queue.saw(`expired: ${row.alone ? 'alone' : 'with others'}`);
-        if (!lease.autoAck && this.exhausted.includes(row)) return { offset: row.offset, id: 'a dead letter' };
+        if (!lease.autoAck && this.exhausted.includes(row)) { // the server has found that it had company
+            if (this.queue.options.maxDeliveries === 1 || row.reprieves === MOST_REPRIEVES) return { offset: row.offset, id: 'a dead letter' };
+            Object.assign(row, { reprieves: row.reprieves + 1, judgedAt: row.expiries + (row.leased && row.alone) + 1 });
+        }
         this.record(row);
         Object.assign(row, { progress: null, expiries: row.expiries + (row.leased && row.alone), attempts: row.attempts + 1, lease, leased: true, alone,
             dueAt: this.queue.now + lease.seconds });
