@@ -1,7 +1,6 @@
 // Random walks against models of a queue and of lists of queues, on two hosts, with the fast paths on and off. lib/model/runs.mjs says how to repeat one.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { passHours } from '../../lib/internals/clock.mjs';
 import { REQUIRED_CASES, REQUIRED_LIST_CASES } from '../../lib/model/coverage.mjs';
 import { runListWalks } from '../../lib/model/lists/walk.mjs';
 import {
@@ -49,7 +48,7 @@ describe(`the queue model, ${WALKS} walks of ${STEPS} steps from seed ${FIRST_SE
 describe('the queue model with consumers that seldom ack', () => {
     const CRASHES = {
         weights: { push: 10, popPartition: 60, popQueue: 20, ack: 4, endLease: 30, seek: 1 },
-        afterClockStep: (instance) => passHours(instance, 1 / 60), // a verdict compares the times of two events, which the step could swap
+        steadyClock: true, // a verdict compares the times of two events, which a step could swap
     };
 
     it('agrees with the server about reprieves', () => withTwoHosts(COMMON_SETTINGS, async (hosts) => {

@@ -114,7 +114,7 @@ export const together = (walks, action) => Promise.all(walks.filter(({ failure }
 })));
 
 /* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred.
- * variant: {weights, steps, afterClockStep} of walks that have steps of their own. */
+ * variant: {weights, steps, afterClockStep, steadyClock} of walks that have steps of their own. */
 export async function runWalks(hosts, seeds, steps, variant = {}) {
     const walks = seeds.map((seed) => new Walk(hosts, seed, variant));
     await together(walks, (walk) => walk.start());
@@ -122,7 +122,7 @@ export async function runWalks(hosts, seeds, steps, variant = {}) {
         const length = Math.min(STEPS_IN_ROUND[round % STEPS_IN_ROUND.length], steps - done);
         const middle = done + Math.floor(length / 2);
         done += length;
-        if (round < ROUNDS_WITH_CLOCK_STEP) {
+        if (round < ROUNDS_WITH_CLOCK_STEP && !variant.steadyClock) {
             await together(walks, (walk) => walk.continueTo(middle));
             await setClockBack(hosts[0].instance);
             await variant.afterClockStep?.(hosts[0].instance);
