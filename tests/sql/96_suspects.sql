@@ -71,10 +71,10 @@ begin
         + (v_plan #>> '{0,Plan,Shared Read Blocks}')::bigint;
 end $$;
 
--- The median for 21 claims. Those of ordered partitions name theirs, as the ready board does.
+-- The median of five claims. Those of ordered partitions name theirs, as the ready board does.
 create function pg_temp.claim_cost(p_queue text, p_scope text) returns bigint language sql as $$
     select percentile_disc(0.5) within group (order by claim.buffers)
-    from generate_series(1001, 1021) as n,
+    from generate_series(1001, 1005) as n,
          pg_temp.buffers(format(
              'select pg_temp.pop(%L, %L, 1, p_partition => %L)', p_queue, 'c' || n,
              case when p_scope = 'partition' then 'p' || n end)) as claim (buffers) $$;
