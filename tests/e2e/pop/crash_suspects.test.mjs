@@ -155,6 +155,13 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         assert.deepEqual([entry.state, entry.head.transactionId, entry.expiries], ['crash_loop', waiting, 3]);
         const { partitions } = await why(queue);
         assert.equal(partitions.find(({ head }) => head.transactionId === first.transactionId).state, 'crash_loop');
+
+        const get = async (path) => (await c.queen.get(`/api/v1/${path}`)).json;
+        const page = await get(`consumer-groups/g/queues/${queue}?partition=${entry.partition}`);
+        const { findings } = await get('resources/attention?limit=1000');
+        const depth = await get(`resources/queues/${queue}/depth?group=g`);
+        assert.deepEqual([page.partitions[0].state, findings.filter((found) => found.queue === queue).map(({ state }) => state), depth.pending, depth.processing],
+            ['crash_loop', ['crash_loop'], 3, 2]);
     });
 
     it('serves a waiting poll once the other suspect is done', async () => {
