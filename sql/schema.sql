@@ -1378,6 +1378,15 @@ create table queen.worker_leases (
 );
 create index worker_leases_worker on worker_leases (worker);
 
+-- The name of a consumer, by the tag that its lease ids carry (functions/workers/README.md).
+create table queen.lease_holders (
+    tenant text not null,
+    tag text collate "C" not null,
+    name text,                     -- NULL = two names have this tag
+    seen_at timestamptz not null,  -- up to six minutes before its last pop
+    primary key (tenant, tag)
+);
+
 -- When a poll of several queues that named this group last had a delivery. The time is up to 15 seconds late.
 create table queen.list_polls (
     queue_id uuid not null,

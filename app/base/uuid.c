@@ -53,13 +53,6 @@ struct uuid uuid_v7(void)
     return uuid_random_at((uint64_t)clock_wall_us() / 1000u);
 }
 
-struct uuid uuid_v8(void)
-{
-    struct uuid u = uuid_v7();
-    u.bytes[6] = (uint8_t)(0x80u | (u.bytes[6] & 0x0fu));
-    return u;
-}
-
 void uuid_format(const struct uuid *u, char out[UUID_TEXT_SIZE])
 {
     char text[UUID_STR_LEN];

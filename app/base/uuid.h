@@ -18,9 +18,6 @@ struct uuid {
  * at once. */
 struct uuid uuid_v7(void);
 
-/* The same with the version 8, so that a reader can tell two kinds of ids apart. */
-struct uuid uuid_v8(void);
-
 /* For message ids: one that sorts after all that this process minted before (RFC 9562, section 6.2,
  * method 3). The clients' stream runners sort a batch by createdAt and id. Its time stays ahead
  * after the clock steps back, so it cannot be a request id, whose age SQL reads. */

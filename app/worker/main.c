@@ -21,7 +21,9 @@
 #include "worker/core/queue_list.h"
 #include "worker/lifecycle/drain.h"
 #include "worker/lifecycle/inspection.h"
+#include "worker/pop/claim/pop_holders.h"
 #include "worker/pop/deliver/pop_served.h"
+#include "worker/pop/request/pop_call.h"
 #include "worker/pop/request/pop_engine.h"
 #include "worker/push/push_dispatch.h"
 #include "worker/push/push_spool.h"
@@ -248,6 +250,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     parked_start(w);
     group_activity_start(w);
     pop_served_start(w);
+    pop_holders_start(w, pop_calls_named);
     pg_progress_start(w->loop, w->admin_lane);
     admission_start(w, routes_dispatch);
     push_whole_start(w);

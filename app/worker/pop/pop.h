@@ -6,6 +6,7 @@
 #include "base/fair_queue.h"
 #include "pg/result.h"
 #include "shm/board.h"
+#include "worker/core/holder.h"
 #include "worker/pop/pop_types.h"
 #include "worker/wait/waiters.h"
 
@@ -36,6 +37,7 @@ struct pop_request {
     bool trusts_board; /* an empty ready board is enough to answer that there is no message */
     enum pop_flag conflation;
     struct slice partition, mode, from, namespace, task;
+    struct holder holder; /* nobody under autoAck */
     struct slice scope;   /* scope_text() */
     uint64_t tenant;      /* admission_tenant() */
     uint64_t queues_hash; /* of its queues in any order, or of its namespace */
@@ -125,6 +127,7 @@ struct pop_wait {
 /* request/pop_call.c explains the states, and only that file changes them. */
 enum pop_state {
     POP_IDLE,
+    POP_NAMING,
     POP_QUEUED,
     POP_CLAIMING,
     POP_PARKED,
@@ -137,7 +140,7 @@ struct pop_call {
     struct request *client; /* NULL once it has left or has been answered */
     struct pop_caller *caller;
     enum pop_state state;
-    struct fair_entry entry; /* in a line or in a wait set, as the state says */
+    struct fair_entry entry; /* in a line, a wait set or `naming`, as the state says */
     struct uuid lease_id;    /* that its next claim will use */
     char lease_text[UUID_TEXT_SIZE];
 
@@ -188,6 +191,8 @@ struct pop_engine {
     struct worker *w;
     const struct pop_events *events;
     struct pop_lines *lines;             /* claim/pop_line.c */
+    struct pop_holders *holders;         /* claim/pop_holders.c */
+    struct fair_list naming;             /* request/pop_call.c: the calls in POP_NAMING */
     struct pop_refresh *refresh;         /* claim/pop_refresh.c */
     struct table skips;                  /* claim/pop_skips.c */
     struct table sets;                   /* wait/pop_set.c */
@@ -238,7 +243,7 @@ static inline struct slice pop_call_lease(const struct pop_call *call)
  * without its client having been told. */
 static inline void pop_call_change_lease(struct pop_call *call)
 {
-    call->lease_id = call->request->of_sqs ? uuid_v8() : uuid_v7();
+    call->lease_id = holder_new_lease(&call->request->holder, call->request->of_sqs);
     uuid_format(&call->lease_id, call->lease_text);
 }
 

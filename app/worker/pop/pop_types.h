@@ -33,6 +33,7 @@ struct pop_params {
     struct pop_queue_params *queues;
     size_t count; /* up to POP_MAX_QUEUES for a list, otherwise 1 */
     struct slice partition, namespace, task;
+    struct slice consumer; /* has passed holder_check() */
     bool wait;         /* the caller has counted the poll for its tenant (admission.h) */
     int64_t timeout;   /* of the wait, in ms */
     uint64_t stop_key; /* of the client whose stop ends the wait (pop_stop.h); 0 = none */

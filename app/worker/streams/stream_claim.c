@@ -1,12 +1,14 @@
 /* Lets a runner close the windows of quiet partitions: lists those with state, and leases them. */
 #include "worker/call/report.h"
+#include "worker/core/holder.h"
 #include "worker/streams/streams.h"
 
 enum { PARTITIONS_PER_CALL = 1000, CLAIM_DEFAULT_S = 30, CLAIM_MAX_S = 86400 };
 
 PG_STATEMENT(claim_statement, "streams_claim",
-             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb, $4, $5)", PG_TEXT, PG_TEXT,
-             PG_TEXT, PG_TEXT, PG_INT4);
+             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb, $4, $5)"
+             " from queen.lease_holders_add_v1(array[$6::uuid], array[$7], array[nullif($8, '')])",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(partitions_statement, "streams_state_partitions",
              "select queen.streams_state_partitions_v1($1::uuid, $2::uuid, $3, $4)", PG_TEXT,
@@ -21,13 +23,38 @@ static bool id_read(struct json_value v, const char *field, struct arena *arena,
            (uuid_read(*text, &id) || err_set(err, "%s must be a UUID", field));
 }
 
+static struct slice id_text(const struct uuid *id, struct arena *arena)
+{
+    char *text = arena_alloc(arena, UUID_TEXT_SIZE);
+    uuid_format(id, text);
+    return (struct slice){text, UUID_TEXT_SIZE};
+}
+
+/* Sets the statement's parameters for the lease id and its holder. */
+static bool claim_read_holder(struct admin_call *call, struct json_value consumer, struct err *err)
+{
+    struct arena *arena = request_arena(call->r);
+    struct slice sent = {0};
+    if (!json_field_text(consumer, "consumer", arena, &sent, err) || !holder_check(sent, err))
+        return false;
+    struct holder holder = holder_of(call->r, sent);
+    struct uuid lease = holder_new_lease(&holder, false);
+    call->text[3] = id_text(&lease, arena);
+    call->text[4] = id_text(&holder.tenant, arena);
+    call->text[5] = holder_tag(&holder, arena_alloc(arena, HOLDER_TAG_SIZE + 1));
+    if (holder.name.n > 0)
+        call->text[6] = holder.name;
+    return true;
+}
+
 static bool claim_read(struct admin_call *call, struct err *err)
 {
-    struct json_value query, group, ids, seconds, element;
+    struct json_value query, group, ids, seconds, consumer, element;
     const struct json_field fields[] = {{"query_id", &query},
                                         {"consumer_group", &group},
                                         {"partition_ids", &ids},
-                                        {"lease_seconds", &seconds}};
+                                        {"lease_seconds", &seconds},
+                                        {"consumer", &consumer}};
     struct arena *arena = request_arena(call->r);
     size_t count;
     call->number[0] = CLAIM_DEFAULT_S;
@@ -43,11 +70,8 @@ static bool claim_read(struct admin_call *call, struct err *err)
     if (call->text[1].n == 0)
         call->text[1] = SLICE_LITERAL(QUEUE_MODE_GROUP);
     call->text[2] = ids.raw;
-    struct uuid lease = uuid_v7();
-    char *lease_text = arena_alloc(arena, UUID_TEXT_SIZE);
-    uuid_format(&lease, lease_text);
-    call->text[3] = (struct slice){lease_text, UUID_TEXT_SIZE};
-    return name_check_consumer("consumer_group", call->text[1], err) == 0;
+    return name_check_consumer("consumer_group", call->text[1], err) == 0 &&
+           claim_read_holder(call, consumer, err);
 }
 
 void streams_handle_claim(const struct route_call *c)

@@ -7,15 +7,18 @@
 create or replace function queen.cursor_leases_v1(
     p_partition_id uuid, p_group_id bigint, p_cursor queen.log_consumers, p_head bigint
 )
-returns table (messages bigint, acquired_at timestamptz, expires_at timestamptz, job_id uuid)
+returns table (
+    messages bigint, acquired_at timestamptz, expires_at timestamptz, job_id uuid, lease_id text
+)
 language sql stable
 as $$
     select queen.delivery_size_v1(p_cursor, p_head), p_cursor.lease_acquired_at,
-           p_cursor.lease_expires_at, null::uuid
+           p_cursor.lease_expires_at, null::uuid, p_cursor.worker_id
     where queen.lease_is_live_v1(p_cursor, statement_timestamp()) and p_cursor.batch_end >= p_head
     union all
     select 1, job.leased_at, job.due_at,
-           nullif(queen.message_partition_id_v1(p_partition_id, job."offset"), p_partition_id)
+           nullif(queen.message_partition_id_v1(p_partition_id, job."offset"), p_partition_id),
+           job.worker_id collate "default"
     from queen.jobs_in_state_v1(p_group_id, p_partition_id, p_cursor.jobs_floor, 'running') as job
     where p_cursor.jobs_floor is not null
     offset 0;

@@ -11,7 +11,8 @@ returns table (
     messages bigint,
     acquired_at timestamptz,
     expires_at timestamptz,
-    job_id uuid
+    job_id uuid,
+    lease_id text
 )
 language sql stable
 as $$

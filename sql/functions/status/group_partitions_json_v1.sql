@@ -3,7 +3,7 @@
 -- Returns:    an element for each of p_partition_ids, in that order. It has nulls for the group's
 --             figures where the group has no position.
 -- Tables:     log_partitions, those of cursor_lag_v1, cursor_leases_v1, group_consumed_at_v1,
---             job_cursor_is_v1 and why_partitions_v1 (read)
+--             job_cursor_is_v1, lease_holder_v1 and why_partitions_v1 (read)
 -- Locks:      none
 create or replace function queen.group_partitions_json_v1(
     p_queue queen.queues, p_group text, p_partition_ids uuid[]
@@ -45,6 +45,8 @@ begin
                         queen.group_consumed_at_v1(consumer.group_id, consumer.cursor))::json,
                 'lease', (
                     select json_build_object(
+                        'holder', queen.lease_holder_v1(
+                            (array_agg(lease.lease_id order by lease.acquired_at))[1]),
                         'messages', sum(lease.messages),
                         'acquiredAt', queen.time_text_v1(min(lease.acquired_at))::json,
                         'expiresAt', queen.time_text_v1(min(lease.expires_at))::json)

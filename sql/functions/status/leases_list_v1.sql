@@ -3,7 +3,7 @@
 --
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue/leases, as text; NULL if the queue
 --             does not exist
--- Tables:     queues, those of queue_leases_v1 (read)
+-- Tables:     queues, those of queue_leases_v1 and lease_holder_v1 (read)
 -- Locks:      none
 create or replace function queen.leases_list_v1(p_queue text, p_limit int, p_offset int)
 returns text
@@ -25,6 +25,7 @@ begin
                         json_build_object(
                             'partition', p.partition,
                             'consumerGroup', p.consumer_group,
+                            'holder', queen.lease_holder_v1(p.lease_id),
                             'messages', p.messages,
                             'ageSeconds', queen.seconds_since_v1(p.acquired_at),
                             'expiresAt', queen.time_text_v1(p.expires_at)::json),

@@ -13,7 +13,8 @@
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
---             group_lag_add_v1, group_history_purge_v1, workers_purge_v1 and queue_sizes_trim_v1
+--             group_lag_add_v1, group_history_purge_v1, workers_purge_v1, lease_holders_trim_v1
+--             and queue_sizes_trim_v1
 -- Locks:      advisory (try), those of queue_sizes_trim_v1
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -46,6 +47,7 @@ begin
                           where t.oid = 'queen.log_work'::regclass);
     perform queen.retry_tallies_renew_v1();
     perform queen.workers_purge_v1();
+    perform queen.lease_holders_trim_v1();
 
     with load as materialized (
         select * from queen.queue_load_v1(array(select x.id from queen.queues x))

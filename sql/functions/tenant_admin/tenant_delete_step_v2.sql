@@ -6,8 +6,8 @@
 -- Algorithm:  the outbox, timers and schedules go first, because they would create a queue again. A
 --             step deletes one kind of data and at most one queue, so it keeps the lock order.
 -- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces,
---             stream_queries, ephemeral queues, label_subscriptions, workers, dropped_partitions
---             (delete), those of flows_tenant_delete_v1
+--             stream_queries, ephemeral queues, label_subscriptions, workers, dropped_partitions,
+--             lease_holders (delete), those of flows_tenant_delete_v1
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(
     p_tenant uuid, out kind text, out deleted bigint
@@ -122,6 +122,7 @@ begin
         perform queen.flows_tenant_delete_v1(c_tenant);
         delete from queen.label_subscriptions where label_subscriptions.tenant = c_tenant;
         delete from queen.workers where workers.tenant = c_tenant;
+        delete from queen.lease_holders where lease_holders.tenant = c_tenant;
         delete from queen.defining_workers where defining_workers.tenant = c_tenant;
         delete from queen.dropped_partitions where dropped_partitions.tenant = p_tenant;
         perform queen.await_standby_v1();

@@ -14,6 +14,7 @@
  * States
  *
  *   IDLE         New, or in no list while an event is being handled.
+ *   NAMING       New, and waits until its consumer's name is stored (claim/pop_holders.h).
  *   QUEUED       In a line (claim/pop_line.h), until a database connection is free.
  *   CLAIMING     A statement in PostgreSQL is claiming for it.
  *   PARKED       A long poll that has found nothing, in its wait set (wait/pop_set.h).
@@ -25,7 +26,8 @@
  * Events
  *
  *   start      A long poll joins its wait set. It parks at once if the set knows that there is
- *              nothing. Any other call starts an attempt, and is queued.
+ *              nothing. Any other call starts an attempt, and is queued. A call whose consumer is
+ *              new to this worker is NAMING before it does either.
  *   turn       The call is first in its line, and a connection is free. Most calls now ask the
  *              ready board, a cache in shared memory. If that names a partition, the call claims
  *              it. If it knows of no work, a long poll parks. Otherwise the call queues for a
@@ -59,6 +61,7 @@
 #include "worker/core/group_activity.h"
 #include "worker/pop/claim/pop_attempt.h"
 #include "worker/pop/claim/pop_board.h"
+#include "worker/pop/claim/pop_holders.h"
 #include "worker/pop/claim/pop_line.h"
 #include "worker/pop/claim/pop_plan.h"
 #include "worker/pop/claim/pop_skips.h"
@@ -107,7 +110,7 @@ static void call_move(struct pop_call *call, enum pop_state state)
 {
     if (call->state == POP_QUEUED)
         pop_line_remove(call);
-    else if (call->state == POP_PARKED)
+    else if (call->state == POP_PARKED || call->state == POP_NAMING)
         fair_remove(&call->entry);
     call->state = state;
     if (call->client != NULL && state != POP_IDLE)
@@ -495,7 +498,8 @@ static void on_poll_deadline(struct pop_call *call)
     /* While the database is away, there is no claim to wait for. */
     bool connected = pg_lane_connected(call->w->pop_lane);
     uint64_t grace_ms = call->wait.deadline_ms + (connected ? POP_GRACE_MS : 0);
-    bool owed_attempt = call->state == POP_QUEUED && !call->wait.has_checked; /* timeout=0 too */
+    bool owed_attempt = call->state == POP_NAMING ||
+                        (call->state == POP_QUEUED && !call->wait.has_checked); /* timeout=0 too */
     if (call_has_statement(call) && pop_call_auto_commits(call))
         return; /* its messages could not be handed back, so the client waits for them */
     if ((owed_attempt || call_has_statement(call)) && !call_reached(call, grace_ms))
@@ -578,6 +582,27 @@ void pop_call_run(struct pop_call *call)
         on_woken(call);
 }
 
+/* Takes a new call, or one that is NAMING, to its first attempt or into its wait set. */
+static void call_enter(struct pop_call *call)
+{
+    if (!pop_holders_admit(call->w, &call->request->holder)) {
+        call_move(call, POP_NAMING);
+        fair_append(&call->w->pop->naming, &call->entry);
+    } else if (call->request->wait && pop_wake_is_known_empty(call->wait.set)) {
+        call_park(call, AT_BACK);
+    } else {
+        call_move(call, POP_IDLE);
+    }
+    pop_call_run(call);
+}
+
+void pop_calls_named(struct worker *w)
+{
+    struct fair_list *naming = &w->pop->naming;
+    for (size_t left = naming->length; left > 0 && naming->length > 0; left--)
+        call_enter(FAIR_FIRST(naming, struct pop_call));
+}
+
 static void call_begin(struct pop_call *call)
 {
     const struct pop_request *request = call->request;
@@ -589,12 +614,10 @@ static void call_begin(struct pop_call *call)
             call->wait.stop_waiter.wake = on_stop;
             waiter_add(call->w, &call->wait.stop_waiter, request->stop_key);
         }
-        if (pop_wake_is_known_empty(call->wait.set))
-            call_park(call, AT_BACK);
     } else {
         request_park_with_body(call->client, on_left);
     }
-    pop_call_run(call);
+    call_enter(call);
 }
 
 void pop_call_start(struct worker *w, struct request *client, const struct pop_params *params,

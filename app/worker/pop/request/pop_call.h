@@ -26,4 +26,7 @@ void pop_call_free(struct pop_call *call);
 extern const struct pop_events pop_call_events;
 void pop_call_interrupt(struct pop_call *call);
 
+/* For pop_holders_start(): the calls go on whose consumers' names are stored by now. */
+void pop_calls_named(struct worker *w);
+
 #endif

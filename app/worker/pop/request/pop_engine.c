@@ -16,6 +16,7 @@ void pop_engine_start(struct worker *w)
     struct pop_engine *engine = w->pop = mem_zalloc(sizeof *engine);
     engine->w = w;
     engine->events = &pop_call_events;
+    fair_list_init(&engine->naming);
     pop_lines_start(engine);
     pop_named_start(engine);
     pop_search_start(engine);
@@ -58,6 +59,10 @@ static void pop_visit_waiting(struct pop_engine *engine, void (*visit)(struct po
                 visit(call);
             }
         }
+    }
+    for (call = FAIR_FIRST(&engine->naming, struct pop_call); call != NULL; call = after) {
+        after = FAIR_NEXT(call, struct pop_call);
+        visit(call);
     }
     pop_lines_visit(engine, visit);
 }

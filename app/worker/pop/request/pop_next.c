@@ -7,6 +7,7 @@
 #include "worker/admission/answer_room.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
+#include "worker/pop/claim/pop_holders.h"
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/pop/request/pop_call.h"
 #include "worker/pop/request/pop_render.h"
@@ -138,6 +139,15 @@ static bool next_is_admitted(struct pop_next *next)
     return err_set(&next->refusal.err, "%s", text);
 }
 
+static bool next_may_start_early(const struct pop_next *next)
+{
+    if (next->params.auto_ack || /* what that delivers cannot be handed back */
+        maintenance_is_on(next->w->shm, MAINTENANCE_POP))
+        return false;
+    struct holder holder = holder_of(next->r, next->params.consumer);
+    return pop_holders_admit(next->w, &holder);
+}
+
 struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_value object,
                               struct slice group)
 {
@@ -155,8 +165,7 @@ struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_v
         return NULL;
     if (!valid) {
         next->stage = NEXT_FINAL;
-    } else if (!next->params.auto_ack && /* what that delivers cannot be handed back */
-               !maintenance_is_on(w->shm, MAINTENANCE_POP)) {
+    } else if (next_may_start_early(next)) {
         next->caller.receipt = &next->early;
         next->idle = pop_call_new(w, r, &next->params, &next->caller);
     }

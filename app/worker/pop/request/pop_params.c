@@ -6,6 +6,7 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
+#include "worker/core/holder.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/task_header.h"
 #include "worker/pop/wait/pop_stop.h"
@@ -48,6 +49,7 @@ static const struct param {
     {"subscriptionFrom", PARAM_TEXT, offsetof(struct reading, p.from)},
     {"namespace", PARAM_TEXT, offsetof(struct reading, p.namespace)},
     {"task", PARAM_TEXT, offsetof(struct reading, p.task)},
+    {"consumer", PARAM_TEXT, offsetof(struct reading, p.consumer)},
 };
 enum { PARAM_COUNT = sizeof params / sizeof *params, PARAMS_OF_ENTRY = 5 /* the first */ };
 
@@ -275,6 +277,8 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
         return p->kind == POP_OF_LIST && err_prefix(err, "queues[%zu]", i);
     }
     if (p->count > 1 && !pop_check_distinct(p, err))
+        return false;
+    if (!holder_check(p->consumer, err))
         return false;
     if (in->where.n > 0)
         return err_set(err, WHERE_NOT_SUPPORTED);

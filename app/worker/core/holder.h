@@ -1,0 +1,33 @@
+/* Names the consumer that takes a lease. The lease id carries a tag of the name, so claims and acks
+ * store nothing more. The table lease_holders has the name for each tag. */
+#ifndef WORKER_HOLDER_H
+#define WORKER_HOLDER_H
+
+#include "worker/core/worker.h"
+
+enum { HOLDER_MAX_BYTES = 256, HOLDER_TAG_SIZE = 9 };
+
+struct holder {
+    struct uuid tenant;
+    struct slice name; /* borrowed; empty = nobody is named */
+    uint64_t key;      /* a hash of both, whose last 36 bits are the tag */
+};
+
+/* Checks the name that a client sent as `consumer`, which may be empty. */
+[[nodiscard]] bool holder_check(struct slice sent, struct err *err);
+
+/* The checked name that the request sent, else its token's subject, else its address. */
+struct holder holder_of(const struct request *r, struct slice sent);
+
+/* Mints a lease id, a UUID of version 7, or of version 8 for SQS (lease_is_of_sqs_v1):
+ *
+ *     mmmmmmtt-tttt-7ttt-rrrr-rrrrrrrrrrrr
+ *
+ * m is the end of the time in milliseconds, so that new ids are neighbours in an index. t is the
+ * tag (lease_tag_v1). r has 62 random bits, because the id lets its holder ack. */
+struct uuid holder_new_lease(const struct holder *holder, bool of_sqs);
+
+/* The tag as lease_holders has it, in `text`. */
+struct slice holder_tag(const struct holder *holder, char text[HOLDER_TAG_SIZE + 1]);
+
+#endif
