@@ -718,6 +718,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
         - $ref: '#/components/parameters/batchRetries'
       responses:
@@ -750,6 +751,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
         - $ref: '#/components/parameters/batchRetries'
       responses:
@@ -787,6 +789,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
         - $ref: '#/components/parameters/batchRetries'
       requestBody:
@@ -836,6 +839,7 @@ paths:
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
         - $ref: '#/components/parameters/conflation'
+        - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
         - $ref: '#/components/parameters/batchRetries'
       responses:
@@ -1768,6 +1772,7 @@ paths:
                         remedy: {type: string}
                         pending: {type: integer}
                         oldestSeconds: {type: [number, 'null']}
+                        holder: {$ref: '#/components/schemas/Holder'}
                         leasedUntil: {type: [string, 'null'], format: date-time}
                         pausedUntil: {type: [string, 'null'], format: date-time}
                         delayedUntil: {type: [string, 'null'], format: date-time}
@@ -2263,6 +2268,7 @@ paths:
                         leaseExpiresAt: {type: string, format: date-time}
                         progress: {description: 'Any JSON, or null.'}
                         progressError: {type: string, description: Why the progress cannot be decrypted.}
+                        holder: {$ref: '#/components/schemas/Holder'}
                         worker: {$ref: '#/components/schemas/JobWorker'}
                         data: {description: The payload.}
                         dataOmitted: {type: boolean, description: 'data is null because the stored payload exceeds 16 KiB, or for the reasons of transactionId.'}
@@ -2376,6 +2382,7 @@ paths:
                         messages: {type: integer}
                         kind: {type: string, enum: [job], description: Absent in an ordered partition.}
                         partitionId: {type: string, description: Of the job. It can stand for the partition's name to end this lease.}
+                        holder: {$ref: '#/components/schemas/Holder'}
                         ageSeconds: {type: integer, description: Since the pop. A renewal does not reset it.}
                         reader: {$ref: '#/components/schemas/GroupReader'}
                         expiresAt: {type: string, format: date-time}
@@ -2610,9 +2617,10 @@ paths:
                         lastConsumedAt: {$ref: '#/components/schemas/LastConsumedAt'}
                         lease:
                           type: [object, 'null']
-                          description: For several running jobs, their number and the earliest times.
+                          description: For several running jobs, their number, the earliest times, and the holder of the oldest.
                           properties:
                             messages: {type: integer}
+                            holder: {$ref: '#/components/schemas/Holder'}
                             acquiredAt: {type: string, format: date-time}
                             expiresAt: {type: string, format: date-time}
                         state: {type: [string, 'null'], description: 'caught_up, or the state that why gives the message. Null where the group has no position.'}
@@ -5123,6 +5131,7 @@ paths:
                 query_id: {type: string, format: uuid}
                 consumer_group: {$ref: '#/components/schemas/Name'}
                 partition_ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
+                consumer: {$ref: '#/components/schemas/Consumer'}
                 lease_seconds: {type: integer, minimum: 1, maximum: 86400, description: The default is 30.}
       responses:
         '200':
@@ -6295,6 +6304,7 @@ components:
     leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
     timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, default: 30000}}
+    consumer: {name: consumer, in: query, schema: {$ref: '#/components/schemas/Consumer'}}
     pollWorkerId:
       name: workerId
       in: query
@@ -6748,6 +6758,7 @@ components:
         conflation: {type: boolean}
         autopilot: {type: boolean}
         batchRetries: {type: boolean}
+        consumer: {$ref: '#/components/schemas/Consumer'}
     QueueList:
       type: array
       description: No two entries have the same queue and consumerGroup.
@@ -6971,6 +6982,14 @@ components:
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
     FlowState: {type: string, enum: [scheduled, held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
+    Consumer:
+      type: string
+      description: Names the holder of the lease, in up to 256 bytes. The default is the token's subject, or else the client's address.
+      maxLength: 256
+      pattern: '^[^\x00-\x1f]*$'
+    Holder:
+      type: [string, 'null']
+      description: The consumer that took the lease, which may have expired. Null without a lease, for a reading queue, and if the name is unknown.
     JobWorker:
       type: object
       description: The worker of a running job. It is absent until a heartbeat has named the job's lease.
@@ -6992,6 +7011,7 @@ components:
         runAt: {$ref: '#/components/schemas/JobTime', description: 'When a scheduled job, a retry or a replay is due.'}
         startedAt: {$ref: '#/components/schemas/JobTime', description: When a running job was delivered.}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        holder: {$ref: '#/components/schemas/Holder'}
         worker: {$ref: '#/components/schemas/JobWorker'}
         failedAt: {$ref: '#/components/schemas/JobTime', description: 'Its last nack, or when it became a dead letter.'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}
@@ -7044,6 +7064,7 @@ components:
         runAt: {$ref: '#/components/schemas/JobTime'}
         startedAt: {$ref: '#/components/schemas/JobTime'}
         leaseExpiresAt: {$ref: '#/components/schemas/JobTime'}
+        holder: {$ref: '#/components/schemas/Holder'}
         worker: {$ref: '#/components/schemas/JobWorker'}
         failedAt: {$ref: '#/components/schemas/JobTime'}
         cancelledAt: {$ref: '#/components/schemas/JobTime'}

@@ -114,6 +114,8 @@ static const struct command commands[] = {
      "The largest backlog comes first. Takes --search, --sort, --limit and --offset as queues "
      "does.",
      remote_command},
+    {TASK_DIAGNOSE, "leases", "QUEUE [--limit N] [--offset N]",
+     "List the running leases and their holders, oldest first.", remote_command},
     {TASK_DIAGNOSE, "workers", "[QUEUE] [--limit N] [--offset N]",
      "List the runners and library workers.\n"
      "One that has been silent for 45 seconds is lost, and stays in the list for a day.",

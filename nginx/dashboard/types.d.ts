@@ -12,7 +12,7 @@ declare namespace Api {
     }
     interface Health { database: string; schema: string; connections?: string; workers: string; flusher: string; keeper: string; storage: string; draining?: boolean }
     interface Finding { state: string; queue: string | null; consumerGroup: string | null; count: number | null; oldestSeconds: number | null; flowKey?: string; reader?: string; obstacle?: string }
-    interface Lease { partition: string; consumerGroup: string; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string; reader?: string }
+    interface Lease { partition: string; consumerGroup: string; holder: string | null; messages: number; ageSeconds: number; expiresAt: string; kind?: 'job'; partitionId?: string; reader?: string }
     interface Leases { leases: Lease[]; total: number }
     interface Rate { messages: number; perSeconds: number }
     interface Limits { paused?: boolean; maxConcurrency?: number | null; rateLimit?: Rate | null }
@@ -54,7 +54,7 @@ declare namespace Api {
     }
     interface GroupPartition {
         partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
-        lastConsumedAt: string | null; lease: { messages: number; acquiredAt: string; expiresAt: string } | null;
+        lastConsumedAt: string | null; lease: { holder: string | null; messages: number; acquiredAt: string; expiresAt: string } | null;
         logStartOffset: number; state: string | null; failing: boolean; deliveredSingly: boolean; attempts: number; lastError: Cursor['lastError'];
     }
     interface Why {
@@ -73,7 +73,7 @@ declare namespace Api {
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
         cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
-        leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
+        holder: string | null; leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
         head: { offset: number; transactionId: string | null; data: unknown } | null; reader?: string;
     }
@@ -87,7 +87,7 @@ declare namespace Api {
     interface JobStatus {
         consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
         runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
-        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; flow?: JobFlow; worker?: WorkerName;
+        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; flow?: JobFlow; worker?: WorkerName; holder?: string | null;
     }
     interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; waitsFor?: string }
     interface FlowJob extends Job { queue: string }
@@ -106,7 +106,7 @@ declare namespace Api {
         consumerGroup: string | null; consumerGroups: string[]; counts: Record<string, number | null>; atLeast?: string[]; jobs: Job[]; nextAfter: string | null; hasPartitions?: boolean;
     }
     interface JobPlace { queue: string; consumerGroup: string; partition: string; offset: number; transactionId: string | null }
-    interface RunningJob extends JobPlace { attempts: number; startedAt: string; progress: unknown; progressError?: string; data: unknown; dataOmitted?: boolean; worker?: WorkerName }
+    interface RunningJob extends JobPlace { attempts: number; startedAt: string; progress: unknown; progressError?: string; data: unknown; dataOmitted?: boolean; worker?: WorkerName; holder?: string | null }
     interface JobError extends JobPlace { cause: string; retrying: number; dead: number; dropped: number; atLeast: string[]; lastError: string | null; lastFailedAt: string }
     interface JobOverview {
         sampleSize: number; minutes: { minute: string; completed: number; failed: number }[];

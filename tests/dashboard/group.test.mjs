@@ -39,8 +39,8 @@ describe("a group's page", () => {
         assert.deepEqual([await ui.figure('Lag').innerText(), await ui.figure('Waiting polls').innerText()], ['4', '0']);
         for (const label of ['Last pop', 'Last ack']) assert.match(await ui.figure(label).innerText(), / ago$/);
         assert.deepEqual((await page.locator('td:first-child').allInnerTexts()).slice(0, 3), ['slow', 'new', 'idle-10']);
-        assert.match((await cells('slow')).join('|'), /^slow\|2\|5\|3\|\d+ \w+\|leased\|1\|2 messages, held \d+ \w+\|\d{4}-.*\|Seek$/);
-        assert.equal((await cells('idle-10')).join('|'), 'idle-10|1|1|0|–|caught up|–|–|–|Seek');
+        assert.match((await cells('slow')).join('|'), /^slow\|2\|5\|3\|\d+ \w+\|leased\|1\|2 messages, held \d+ \w+\|127\.0\.0\.1\|\d{4}-.*\|Seek$/);
+        assert.equal((await cells('idle-10')).join('|'), 'idle-10|1|1|0|–|caught up|–|–|–|–|Seek');
     });
 
     it('pages and searches the partitions without lag', async () => {
@@ -54,6 +54,7 @@ describe("a group's page", () => {
 
     it('opens on one partition from a lease, and leads back to all', async () => {
         await ui.visit('queue', { queue, tab: 'leases' });
+        await ui.sees('127.0.0.1', ui.row('slow'));
         await ui.follow(consumerGroup);
         await ui.sees('Only the partition slow');
         await ui.loaded();

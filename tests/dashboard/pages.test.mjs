@@ -82,10 +82,11 @@ describe('dashboard', () => {
         assert.equal(await ui.figure('Retries used').innerText(), '1 of 3');
         await ui.press('Move to dead letters');
         await ui.confirm('billing skips poison', 'Move', 'Moved 1 message');
-        await queen.take('orders', ['good'], BILLING);
+        await queen.take('orders', ['good'], { ...BILLING, consumer: '<b>web-1</b>' });
         assert.equal(await deadLetters('orders'), 1);
         await ui.press('Refresh');
         await ui.sees('Leased until');
+        assert.equal(await ui.figure('Holder').innerText(), '<b>web-1</b>');
     });
 
     it('names the pop without a group that holds a queue back, and removes it', async () => {

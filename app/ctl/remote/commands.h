@@ -6,6 +6,7 @@
 
 [[nodiscard]] bool command_queues(struct client *client, const struct options *options);
 [[nodiscard]] bool command_lag(struct client *client, const struct options *options);
+[[nodiscard]] bool command_leases(struct client *client, const struct options *options);
 [[nodiscard]] bool command_workers(struct client *client, const struct options *options);
 [[nodiscard]] bool command_why(struct client *client, const struct options *options);
 [[nodiscard]] bool command_push(struct client *client, const struct options *options);

@@ -71,11 +71,11 @@ static const char *job_when(struct arena *arena, struct json_value job)
     return answer_format(arena, "%s %s ago", times[i].label, answer_seconds(arena, -seconds));
 }
 
-/* Such as "web-1:4711", or empty. */
+/* Its listed worker, such as "web-1:4711", else the holder of its lease, or empty. */
 static const char *job_worker(struct arena *arena, struct json_value job)
 {
     if (!answer_has(job, "worker"))
-        return "";
+        return answer_has(job, "holder") ? answer_text(arena, job, "holder") : "";
     return answer_format(arena, "%s:%lld", answer_text(arena, job, "worker.host"),
                          answer_int(job, "worker.pid"));
 }
@@ -121,7 +121,7 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
                    ran ? job_duration(arena, answer_int(job, "durationMs")) : "");
         BUF_PUT_LITERAL(&text, ",\"worker\":");
         json_write_string(&text, slice_of(job_worker(arena, job)));
-        has_workers |= answer_has(job, "worker");
+        has_workers |= *job_worker(arena, job) != '\0';
         buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
@@ -195,7 +195,7 @@ void job_print_state(struct arena *arena, struct json_value status)
             (completed || strcmp(times[i].path, "endedAt") != 0))
             terminal_print("  %-9s %s", answer_format(arena, "%s:", times[i].label),
                            answer_text(arena, status, times[i].path));
-    if (answer_has(status, "worker"))
+    if (*job_worker(arena, status) != '\0')
         terminal_print("  worker:   %s", job_worker(arena, status));
     if (answer_has(status, "lastError"))
         job_print_lines("error:", "", answer_text(arena, status, "lastError"));

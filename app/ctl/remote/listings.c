@@ -12,7 +12,7 @@
 enum { WATCH_INTERVAL_S = 2, WATCH_MAX_INTERVAL_S = 60, WATCH_PAUSE_PER_BUSY = 10 };
 
 struct listing {
-    const char *path;
+    const char *path;   /* a ':' in it stands for the queue */
     const char *member; /* the answer's array */
     const char *noun;
     const struct column *columns;
@@ -52,6 +52,16 @@ static const struct column worker_columns[] = {
     {"LAST SEEN", "lastSeenSeconds", COLUMN_SECONDS},
     {"QUEUES", "queues", COLUMN_JSON},
     {"STUCK ON", "stuckQueues", COLUMN_NAMES},
+    {0},
+};
+
+static const struct column lease_columns[] = {
+    {"PARTITION", "partition", COLUMN_NAME},
+    {"GROUP", "consumerGroup", COLUMN_GROUP},
+    {"MESSAGES", "messages", COLUMN_NUMBER},
+    {"HELD FOR", "ageSeconds", COLUMN_SECONDS},
+    {"EXPIRES", "expiresAt", COLUMN_NAME},
+    {"HOLDER", "holder", COLUMN_NAME},
     {0},
 };
 
@@ -108,8 +118,9 @@ static long long listing_print(const struct listing *listing, const struct optio
 static bool listing_show(struct client *client, const struct options *options,
                          const struct listing *listing)
 {
-    client_path(client, listing->path);
-    client_parameter(client, "queue", options->queue);
+    client_path(client, listing->path, options->queue);
+    if (strchr(listing->path, ':') == NULL)
+        client_parameter(client, "queue", options->queue);
     client_filters(client, options);
     client_parameter(client, "limit", "100");
     client_parameter(client, "sort", listing->sort);
@@ -172,6 +183,13 @@ bool command_workers(struct client *client, const struct options *options)
 {
     const struct listing workers = {"workers", "workers", "workers", worker_columns, NULL};
     return listing_show(client, options, &workers);
+}
+
+bool command_leases(struct client *client, const struct options *options)
+{
+    const struct listing leases = {"resources/queues/:/leases", "leases", "leases", lease_columns,
+                                   NULL};
+    return listing_show(client, options, &leases);
 }
 
 bool command_dlq_list(struct client *client, const struct options *options)

@@ -31,6 +31,7 @@ static const struct remote {
 } remotes[] = {
     {"queues", NULL, command_queues, {0, 0, LISTING, 0, {0}}},
     {"lag", NULL, command_lag, {0, 1, LISTING | OPT(GROUP) | OPT(WATCH) | OPT(INTERVAL), 0, {0}}},
+    {"leases", NULL, command_leases, {1, 1, PAGE, 0, {0}}},
     {"workers", NULL, command_workers, {0, 1, PAGE, 0, {0}}},
     {"why", NULL, command_why, {1, 1, CURSOR | PAGE, 0, {0}}},
     {"push",

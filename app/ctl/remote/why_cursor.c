@@ -55,6 +55,8 @@ static void cursor_print_facts(struct arena *arena, struct json_value cursor)
         terminal_print(
             "  error:    %s (offset %lld, at %s)", answer_text(arena, cursor, "lastError.error"),
             answer_int(cursor, "lastError.offset"), answer_text(arena, cursor, "lastError.at"));
+    if (answer_has(cursor, "holder"))
+        terminal_print("  holder:   %s", answer_text(arena, cursor, "holder"));
     for (size_t i = 0; i < sizeof waits / sizeof *waits; i++)
         if (answer_has(cursor, waits[i][1]))
             terminal_print("  %-9s until %s", waits[i][0], answer_text(arena, cursor, waits[i][1]));

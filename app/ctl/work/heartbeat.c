@@ -4,10 +4,10 @@
 #include "base/table.h"
 #include "ctl/work/deadline.h"
 #include "ctl/work/dispatch.h"
+#include "ctl/work/identity.h"
 #include "ctl/work/stop.h"
 #include "wire/json_write.h"
 
-#include <limits.h>
 #include <unistd.h>
 
 enum {
@@ -21,10 +21,8 @@ enum {
 
 static void heartbeat_write(const struct dispatch *dispatch, const char *state, struct buf *body)
 {
-    char host[HOST_NAME_MAX + 1] = "";
-    (void)gethostname(host, sizeof host - 1);
     buf_printf(body, "{\"kind\":\"runner\",\"state\":\"%s\",\"pid\":%d,\"host\":", state, getpid());
-    json_write_string(body, slice_of(*host != '\0' ? host : "unknown"));
+    json_write_string(body, slice_of(identity_host()));
     BUF_PUT_LITERAL(body, ",\"queues\":[");
     for (size_t i = 0; i < dispatch->source_count && i < QUEUES_MAX; i++) {
         buf_printf(body, "%s{\"queue\":", i > 0 ? "," : "");

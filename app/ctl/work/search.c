@@ -1,6 +1,7 @@
 /* The parameters and bodies of pops. */
 #include "ctl/work/search.h"
 
+#include "ctl/work/identity.h"
 #include "wire/json_write.h"
 
 /* A list that waits this long is answered from what the host knows. One that does not wait costs
@@ -59,6 +60,7 @@ void search_write_pop(const struct search *search, int wait_ms, struct client *c
     } else {
         search_write_single(search, client);
     }
+    client_parameter(client, "consumer", identity_consumer());
     if (wait_ms == 0 && search->lists && !search->final)
         wait_ms = GLANCE_MS;
     if (wait_ms > 0) {
@@ -69,7 +71,9 @@ void search_write_pop(const struct search *search, int wait_ms, struct client *c
 
 void search_write_next(const struct search *search, struct buf *body)
 {
-    BUF_PUT_LITERAL(body, "{\"subscriptionMode\":\"all\",");
+    BUF_PUT_LITERAL(body, "{\"subscriptionMode\":\"all\",\"consumer\":");
+    json_write_string(body, slice_of(identity_consumer()));
+    buf_putc(body, ',');
     if (search->lists)
         search_write_list(search, body);
     else

@@ -10,6 +10,7 @@ import { jobOffset } from '../core/jobs.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
+import { holderName } from '../ui/holder.js';
 import { jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, groupFilter, listing } from '../ui/listing.js';
 import { badge, buttons, empty, facts, link, readerLink, time } from '../ui/parts.js';
@@ -66,6 +67,7 @@ function cursorReport(context, cursor) {
                 'Attempts': cursor.reader === undefined && number(cursor.attempts),
                 'Expired leases': cursor.expiries > 0 && number(cursor.expiries),
                 'Retries used': cursor.reader === undefined && `${cursor.retriesUsed} of ${cursor.retryLimit}`,
+                'Holder': holderName(cursor.holder),
                 'Leased until': time(cursor.leasedUntil),
                 'Paused until': time(cursor.pausedUntil),
                 'Delayed until': time(cursor.delayedUntil),

@@ -7,6 +7,7 @@ import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { groupOptionCard } from '../ui/group_options.js';
+import { holderName } from '../ui/holder.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
@@ -97,6 +98,7 @@ function partitionListing({ queue, consumerGroup, partition: only, search = '', 
             ['State', stateCell],
             ['Attempt', (row) => (row.attempts ? number(row.attempts) : NONE), 'figure'],
             ['Lease', leaseText],
+            ['Holder', (row) => holderName(row.lease?.holder)],
             ['Last ack', (row) => time(row.lastConsumedAt), 'figure'],
             mayWrite() && ['', (row) => action('Seek', () => seek(queue, consumerGroup, row.partition)), 'actions'],
         ]),

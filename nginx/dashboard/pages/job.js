@@ -46,7 +46,7 @@ function groupTabs(queue, job) {
 
 /** @param {string} queue @param {Api.Job} job @param {Api.Queue} found */
 function details(queue, job, { options }) {
-    const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...(status.consumerGroup !== job.consumerGroup && { worker: undefined }), ...status })) : [job];
+    const rows = job.groups?.length ? job.groups.map((status) => ({ ...job, ...(status.consumerGroup !== job.consumerGroup && { worker: undefined, holder: undefined }), ...status })) : [job];
     return el('div', 'stack job',
         card('State', table(rows, [
             ['Group', ({ consumerGroup }) => (consumerGroup ? groupLink(queue, consumerGroup) : 'No consumer yet')],

@@ -10,6 +10,7 @@ import { isAdmin } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el, fill } from '../ui/dom.js';
 import { groupOptionTable } from '../ui/group_options.js';
+import { holderName } from '../ui/holder.js';
 import { listing, searchAndSort } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
 import { buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
@@ -55,6 +56,7 @@ function leaseListing({ queue }) {
         render: (rows) => table(rows, [
             ['Partition', (row) => link(row.partition, 'queue', { queue, partition: row.partition, consumerGroup: row.consumerGroup })],
             ['Group', (row) => groupLink(queue, row.consumerGroup, row.partition)],
+            ['Holder', (row) => holderName(row.holder)],
             ['Messages', (row) => number(row.messages), 'figure'],
             ['Running for', (row) => duration(row.ageSeconds), 'figure'],
             ['Expires', (row) => time(row.expiresAt), 'figure'],

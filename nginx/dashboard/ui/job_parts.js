@@ -5,6 +5,7 @@ import { errorCause, jobOffset, placeOf } from '../core/jobs.js';
 import { session } from '../core/session.js';
 import { show } from './dialog.js';
 import { el } from './dom.js';
+import { holderName } from './holder.js';
 import { button, messageLink, noWorkerBadge, queueLink } from './parts.js';
 import { codeBlock } from './payload.js';
 
@@ -91,7 +92,7 @@ function waitText({ waitsFor, concurrency }) {
 
 /** The time that matters in the job's state, what a held job waits for, who runs a job, and how long an ended one ran.
  * @param {Api.Job} job @param {string} queue */
-export function jobTiming({ state, runAt, startedAt, failedAt, cancelledAt, endedAt, createdAt, durationMs, flow, worker }, queue) {
+export function jobTiming({ state, runAt, startedAt, failedAt, cancelledAt, endedAt, createdAt, durationMs, flow, worker, holder }, queue) {
     if (state === 'held' && flow) return [waitText(flow), runAt && el('div', 'muted', `not before ${localTime(runAt)}`)];
     const own = { scheduled: runAt, retrying: runAt, running: startedAt, dead: failedAt, cancelled: cancelledAt, completed: endedAt }[state], at = own ?? createdAt;
     if (!at) return null;
@@ -99,6 +100,6 @@ export function jobTiming({ state, runAt, startedAt, failedAt, cancelledAt, ende
     const next = seconds < 0 ? `runs in ${duration(-seconds)}` : 'due now';
     const past = { running: `running for ${age}`, dead: `failed ${age} ago`, cancelled: `cancelled ${age} ago`, completed: `ended ${age} ago` }[state];
     const text = own ? past ?? next : `pushed ${age} ago`;
-    return [el('time', { dateTime: at, title: localTime(at) }, text), state === 'running' && worker && workerLink(worker, queue),
+    return [el('time', { dateTime: at, title: localTime(at) }, text), state === 'running' && (worker ? workerLink(worker, queue) : holderName(holder)),
         durationMs != null && el('div', 'muted', `ran for ${runTime(durationMs)}`)];
 }

@@ -229,6 +229,7 @@ begin
                    chosen.behind_retry, chosen.lease_id, chosen.batch_end, chosen.batch_size,
                    chosen.last_error, chosen.reason, chosen.leased_until, chosen.paused_until,
                    chosen.delayed_until, chosen.limited_until,
+                   chosen.lease_id as held_under,
                    null::bytea as blob,
                    0::bigint as unlisted
             where chosen.unread > 0 and (chosen.head = chosen.only_offset) is not false
@@ -243,6 +244,7 @@ begin
                        chosen.room) as reason,
                    job.leased_until, coalesce(job.paused_until, replay.paused_until),
                    null as delayed_until, chosen.limited_until,
+                   job.lease_id as held_under,
                    job.blob, wanted.unlisted
             from (
                 select chosen.only_offset as "offset", 0 as unlisted
@@ -456,6 +458,7 @@ begin
                                queen.why_own_remedy_v1(v_queue, page.consumer_group, advice.remedy),
                            'pending', page.pending,
                            'oldestSeconds', queen.seconds_since_v1(page.oldest),
+                           'holder', queen.lease_holder_v1(page.held_under),
                            'leasedUntil', queen.time_text_v1(page.leased_until)::json,
                            'pausedUntil', queen.time_text_v1(page.paused_until)::json,
                            'delayedUntil', queen.time_text_v1(page.delayed_until)::json,

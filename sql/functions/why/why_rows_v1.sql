@@ -31,7 +31,8 @@ returns table (
     leased_until timestamptz,
     paused_until timestamptz,
     blob bytea,
-    expiries_since_late_ack int
+    expiries_since_late_ack int,
+    lease_id text
 )
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -90,7 +91,8 @@ begin
            case when job.state = 'running' then job.due_at end as leased_until,
            case when job.state = 'retrying' then job.due_at end as paused_until,
            job.blob,
-           job.expiries_now - job.late_ack_expiries as expiries_since_late_ack
+           job.expiries_now - job.late_ack_expiries as expiries_since_late_ack,
+           case when job.leased_at is not null then job.worker_id collate "default" end as lease_id
     from (
         -- 2a. Choose the page from all open rows, or from those up to v_upto.
         select candidate."offset",
