@@ -4,6 +4,7 @@
 //
 // QUEEN_URL is the broker's address, and QUEEN_TOKEN an optional bearer token.
 // LEASE_SECONDS is how far ahead the lease is renewed.
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
@@ -20,6 +21,7 @@ const { QUEEN_URL = 'http://127.0.0.1:6632', QUEEN_TOKEN, LEASE_SECONDS = '60' }
 const [queue = 'invoices', consumerGroup = 'billing'] = process.argv.slice(2);
 const leaseSeconds = Number(LEASE_SECONDS);
 const SIZE = { batch: '10', partitions: '1' }; // ten messages of one partition, or one job
+const consumer = `${hostname()}:${process.pid}`; // reports show it as the holder of a lease
 let stopping = false;
 
 /**
@@ -67,7 +69,7 @@ async function call(path, { body, attempts = 5 }) {
  */
 async function ack({ transactionId, partitionId, offset, leaseId }, outcome, fetchNext) {
     const acknowledgments = [{ transactionId, partitionId, offset, leaseId, ...outcome }];
-    const next = fetchNext ? { queue, ...SIZE, leaseSeconds } : undefined;
+    const next = fetchNext ? { queue, consumer, ...SIZE, leaseSeconds } : undefined;
     const answer = await call('ack/batch', { body: { consumerGroup, acknowledgments, next } });
     const accepted = (answer?.results ?? answer)?.[0].success === true;
     console.log(transactionId, accepted ? outcome.status : 'unconfirmed');
@@ -126,7 +128,7 @@ for (const signal of ['SIGTERM', 'SIGINT']) {
 }
 
 // The poll is short and never cancelled, because an answer that is already on its way carries a lease.
-const query = new URLSearchParams({ consumerGroup, ...SIZE, wait: 'true', timeout: '5000' });
+const query = new URLSearchParams({ consumerGroup, consumer, ...SIZE, wait: 'true', timeout: '5000' });
 while (!stopping) {
     const answer = await call(`pop/queue/${encodeURIComponent(queue)}?${query}`, { attempts: 1 });
     let messages = answer?.messages ?? [];

@@ -53,10 +53,16 @@ final class Consumer
         $this->stopping = true;
     }
 
+    /** Reports show `consumer` as the holder of a lease. */
+    private static function popFields(): array
+    {
+        return [...self::SIZE, 'consumer' => gethostname() . ':' . getmypid()];
+    }
+
     public function run(): void
     {
         // The poll is short and never cancelled, because an answer that is already on its way carries a lease.
-        $query = http_build_query(['consumerGroup' => $this->group, ...self::SIZE, 'wait' => 'true', 'timeout' => 5000]);
+        $query = http_build_query(['consumerGroup' => $this->group, ...self::popFields(), 'wait' => 'true', 'timeout' => 5000]);
         while (!$this->stopping) {
             $answer = $this->call('pop/queue/' . rawurlencode($this->queue) . "?$query", attempts: 1);
             $this->renewAt = 0; // The queue's leaseTime may be short, so a new lease is renewed at once.
@@ -107,7 +113,7 @@ final class Consumer
         $ids = array_intersect_key($message, array_flip($fields));
         $body = ['consumerGroup' => $this->group, 'acknowledgments' => [[...$ids, ...$outcome]]];
         if ($completed && $rest === [] && !$this->stopping) {
-            $body['next'] = ['queue' => $this->queue, ...self::SIZE, 'leaseSeconds' => $this->leaseSeconds];
+            $body['next'] = ['queue' => $this->queue, ...self::popFields(), 'leaseSeconds' => $this->leaseSeconds];
             $this->renewAt = hrtime(true) / 1e9 + $this->leaseSeconds / 3;
         }
         $answer = $this->call('ack/batch', $body);

@@ -34,6 +34,7 @@ describe('the consumer examples', { timeout: 240000 }, () => {
         const [name, group] = [queue, GROUP].map(encodeURIComponent);
         return Object.assign(example, {
             pending: async () => (await read(`resources/queues/${name}/depth?group=${group}`)).pending,
+            holders: async () => (await read(`resources/queues/${name}/leases`)).leases.map(({ holder }) => holder),
             deadLetters: async () => (await read(`dlq?queue=${name}`)).messages,
             /* What another consumer of the group gets without waiting. */
             async available() {
@@ -64,6 +65,16 @@ describe('the consumer examples', { timeout: 240000 }, () => {
                 assert.equal(await example.ended(), 0);
                 assert.deepEqual(example.lines(), Object.keys(backlog).map((id) => `${id} completed`));
                 assert.deepEqual(example.requests.map((r) => r.route), ['pop', 'lease', ...Array(21).fill('ack')]);
+            });
+
+            it('names itself in its pops and its acks', async (t) => {
+                const holders = [];
+                const fault = async (route, n, example) => {
+                    if (route === 'ack' && [2, 12].includes(n)) holders.push(...await example.holders());
+                };
+                const example = await consume(t, program, backlog, { fault });
+                await example.until(() => holders.length === 2);
+                for (const holder of holders) assert.match(holder, /^.+:\d+$/);
             });
 
             it('hands back a batch that an ack fetches while it stops', async (t) => {

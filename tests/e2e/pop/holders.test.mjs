@@ -4,7 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
+import { hold } from '../../lib/hold.mjs';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
+import { STOP_HOLDER_WRITES } from '../../lib/internals/log_locks.mjs';
 import { ackOf, hastenJobs, jobQueue } from '../../lib/jobs.mjs';
 import { ackNext, orderedQueue } from '../../lib/next.mjs';
 import { assertError, unique, until, useQueen, UUID_V7 } from '../../lib/queen.mjs';
@@ -177,6 +179,17 @@ describe('with tokens and two hosts, the holder', () => {
             }
             return (await near.queen.counters()).pop_piggybacks > before;
         }, 'a lease in the statement of an ack');
+    });
+
+    it('is named later if its name cannot be stored, and the pop is served', async (t) => {
+        const queue = unique(), consumer = unique('c'), caller = await as({ sub: 'service' });
+        await push(queue, caller);
+        const release = await hold(near.instance, STOP_HOLDER_WRITES);
+        t.after(release);
+        const poll = await far.queen.pop(queue, { ...SINGLE, consumer, wait: true, timeout: 60000 }, caller);
+        assert.deepEqual([poll.status, await holders(near.queen, queue, caller)], [200, [null]]);
+        await release();
+        await until(async () => (await holders(near.queen, queue, caller))[0] === consumer, 'the name is stored');
     });
 
     it('is known after the host that served the pop was killed', async () => {

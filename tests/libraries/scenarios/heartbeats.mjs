@@ -21,6 +21,17 @@ export function heartbeatScenarios(form) {
         await worker.until(async () => (await listed()).length === 0);
     });
 
+    it('holds its leases under its host and pid, also those that its acks fetch', async (t) => {
+        const queue = await form.queue(), ids = [`${queue}-1`, `${queue}-2`];
+        await context.queen.pushItems(ids.map((transactionId) => ({ queue, payload: 'hold', transactionId })));
+        const worker = form.worker(t, [queue], { concurrency: 1 });
+        for (const id of ids) {
+            await worker.says(id);
+            assert.equal((await api(`jobs/${queue}/${id}`)).holder, `${hostname()}:${worker.child.pid}`);
+            form.release(id);
+        }
+    });
+
     for (const status of [404, 'no answer']) it(`does not disturb the work or the stop if it gets ${status}`, async (t) => {
         let beats = 0;
         const queue = await form.queue(), url = await startRelay(t, context.instance.url,

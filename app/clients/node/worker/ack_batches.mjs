@@ -1,5 +1,6 @@
 // Gathers the acks of finished jobs into few requests, which also ask for the next jobs.
 import { sendAcks } from './acks.mjs';
+import { CONSUMER } from './heartbeat.mjs';
 import { MAX_BATCH } from './local_queue.mjs';
 import { pollBodyOf } from './polls.mjs';
 import { changes, suspects } from './process_state.mjs';
@@ -110,7 +111,7 @@ export class AckBatches {
         const body = {
             consumerGroup: groupOf(batch[0]),
             acknowledgments: batch.map(({ ack }) => ack),
-            next: reservation && pollBodyOf(reservation, leaseSeconds),
+            next: reservation && { ...pollBodyOf(reservation, leaseSeconds), consumer: CONSUMER },
         };
         const messages = batch.map(({ slot }) => slot.message);
         const deadline = performance.now() + leaseSeconds * 1000;

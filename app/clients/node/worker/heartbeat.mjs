@@ -8,6 +8,10 @@ const CHECK_SECONDS = 2;
 const INTERVAL_SECONDS = 10; // The longest time between heartbeats.
 const GOODBYE_SECONDS = 2;
 const QUICK_REPEATS = 5; // After so many failures in a row, a repeat waits for the interval.
+const HOST = hostname() || 'unknown';
+
+/** The holder of this process's leases. It has the host and pid of the heartbeats. */
+export const CONSUMER = `${HOST}:${process.pid}`;
 
 /**
  * @typedef {object} Description
@@ -77,7 +81,7 @@ export class Heartbeat {
         const { queues, concurrency, leases, stopping } = this.#describe();
         return {
             kind: 'node',
-            host: hostname() || 'unknown',
+            host: HOST,
             pid: process.pid,
             state: stopping ? 'stopping' : 'working',
             queues,

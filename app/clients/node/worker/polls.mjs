@@ -2,6 +2,7 @@
 // while several queues deliver, as many polls share the slots, and a push usually finds one open.
 import { hasStatus, isQueueMissing, requestFailure } from '../errors.mjs';
 import { backoffMs, POLL_SECONDS } from '../http/broker.mjs';
+import { CONSUMER } from './heartbeat.mjs';
 import { changes, suspects } from './process_state.mjs';
 import { atMost } from './waiting.mjs';
 
@@ -190,7 +191,8 @@ export class Polls {
         let queue;
         this.#openRequests++;
         try {
-            const path = `pop/queues?wait=true&workerId=${heartbeat.workerId}&timeout=${waitMs}`;
+            const names = `consumer=${encodeURIComponent(CONSUMER)}&workerId=${heartbeat.workerId}`;
+            const path = `pop/queues?wait=true&${names}&timeout=${waitMs}`;
             const body = pollBodyOf(reservation, leaseSeconds);
             const answer = await broker.request('POST', path, body);
             const messages = answer?.messages ?? [];

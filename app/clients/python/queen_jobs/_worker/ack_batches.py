@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from .._http.broker import Broker
 from .acks import Ack, AckAnswer, AckResult, Acks, Message
+from .heartbeat import consumer_name
 from .polls import poll_body_of
 from .slot import Slot
 from .state import State, now_ms
@@ -82,7 +83,9 @@ class AckBatches:
         reservation = None
         if state.may_fetch():
             reservation = state.local_queue.reserve(now_ms(), prefetch=not state.suspects.current)
-        poll = poll_body_of(reservation, state.lease_seconds) if reservation else None
+        poll = None
+        if reservation:
+            poll = poll_body_of(reservation, state.lease_seconds) | {"consumer": consumer_name()}
         messages = [slot.message for slot in batch]
         answer = await self._acks.send(group, list(batch.values()), messages, poll, may_repeat)
         if reservation:

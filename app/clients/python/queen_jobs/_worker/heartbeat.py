@@ -18,6 +18,15 @@ GOODBYE_SECONDS = 2
 QUICK_REPEATS = 5  # After so many failures in a row, a repeat waits for the interval.
 
 
+def _host() -> str:
+    return socket.gethostname() or "unknown"
+
+
+def consumer_name() -> str:
+    """The holder of this process's leases. It has the host and pid of the heartbeats."""
+    return f"{_host()}:{os.getpid()}"
+
+
 class Description(NamedTuple):
     queues: list[dict[str, object]]
     concurrency: int
@@ -67,7 +76,7 @@ class Heartbeat:
         worker = self._describe()
         return {
             "kind": "python",
-            "host": socket.gethostname() or "unknown",
+            "host": _host(),
             "pid": os.getpid(),
             "state": "stopping" if worker.stopping else "working",
             "queues": worker.queues,

@@ -9,11 +9,12 @@ import math
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable
+from urllib.parse import quote
 
 from .._errors import QueenError, is_queue_missing, log
 from .._http.broker import POLL_SECONDS, Broker, backoff_seconds
 from .acks import Message
-from .heartbeat import Heartbeat
+from .heartbeat import Heartbeat, consumer_name
 from .local_queue import Reservation
 from .state import State, now_ms
 
@@ -33,7 +34,7 @@ EMPTY_POLL_SECONDS = 0.5
 CUT_POLL_SECONDS = 1
 
 
-def poll_body_of(reservation: Reservation, lease_seconds: int) -> object:
+def poll_body_of(reservation: Reservation, lease_seconds: int) -> dict[str, object]:
     """The body of a poll, and the `next` of an ack."""
     queues = [
         {
@@ -170,8 +171,8 @@ class Polls:
 
     async def _poll(self, reservation: Reservation, seconds: float) -> bool:
         """Returns whether jobs came."""
-        worker_id = self._heartbeat.worker_id
-        path = f"pop/queues?wait=true&workerId={worker_id}&timeout={round(seconds * 1000)}"
+        names = f"consumer={quote(consumer_name())}&workerId={self._heartbeat.worker_id}"
+        path = f"pop/queues?wait=true&{names}&timeout={round(seconds * 1000)}"
         body = poll_body_of(reservation, self._state.lease_seconds)
         messages: list[Message] = []
         try:
