@@ -33,7 +33,6 @@ struct pop_params {
     struct pop_queue_params *queues;
     size_t count; /* up to POP_MAX_QUEUES for a list, otherwise 1 */
     struct slice partition, namespace, task;
-    struct slice consumer; /* has passed holder_check() */
     bool wait;         /* the caller has counted the poll for its tenant (admission.h) */
     int64_t timeout;   /* of the wait, in ms */
     uint64_t stop_key; /* of the client whose stop ends the wait (pop_stop.h); 0 = none */
@@ -43,6 +42,7 @@ struct pop_params {
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
+    struct slice consumer;   /* has passed holder_check() */
 };
 
 /* What consecutive messages have in common. */
