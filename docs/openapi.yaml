@@ -1589,7 +1589,7 @@ paths:
         |---|---|
         | `holdsBack` | How far the queue's `pending` would fall if the group were removed |
         | `holdsRetention` | It keeps `completedRetentionSeconds` from deleting messages. Those that `retentionKeepLast` spares do not count. |
-        | `lastActiveAt` | Its last lease, release or seek. A group in a retry pause counts as active now. |
+        | `lastActiveAt` | Its last lease, ack, renewal or seek. A group in a retry pause counts as active now. |
         | `paused` | The group itself is paused. |
         | `idle`, `redeliveredIfRemoved`, `skippedIfRemoved` | See "Idle groups" below. |
 
@@ -1621,6 +1621,18 @@ paths:
 
         `lastError` has the `error` of the last nack that gave one, or a note on a duplicate step, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
         not encrypted. It is null again once that message is settled, or after a seek. Until then, the message's detail lists it in `lastErrors`.
+
+        ## Busy consumers
+
+        A group gets one of these findings once ten messages of ordered partitions wait, one of them for two seconds, while its consumers hold leases:
+
+        | `state` | Cause |
+        |---|---|
+        | `hot_partition` | Each partition with a backlog has a consumer already. |
+        | `consumers_busy` | Further partitions wait for a consumer. |
+        | `max_concurrency`, `rate_limit` | That option holds the group back. |
+
+        A lease whose next ack is overdue by the group's pace counts as no busy consumer, unless it is being renewed.
 
         ## Crash loops
 
@@ -1697,14 +1709,18 @@ paths:
                       fireEnabled: {type: boolean}
                   findings:
                     type: array
-                    description: What concerns the whole queue. The states are expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_worker, worker_stuck, starved, reader_behind, reader_empty, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
+                    description: What concerns the whole queue. The states are consumers_busy, hot_partition, max_concurrency, rate_limit, expired_unread, flow_blocked, flow_held, flow_paused, full, paused, no_consumer, no_key, no_worker, worker_stuck, starved, reader_behind, reader_empty, reader_no_match, retries_waiting, schedules_overdue and schedules_blocked.
                     items:
                       type: object
                       properties:
                         state: {type: string}
                         explanation: {type: string}
                         remedy: {type: string}
-                        groups: {type: array, items: {type: string}, description: 'In no_worker, worker_stuck and starved, the groups that wait. In expired_unread, the one group that lost messages. In flow_paused, the paused group, or none if its whole queue is paused.'}
+                        groups: {type: array, items: {type: string}, description: 'The groups that wait, or that lost messages. In flow_paused, the paused group, or none if its whole queue is paused.'}
+                        partitions: {type: integer, description: 'With the next three, in a finding about busy consumers. The partitions that have the backlog.'}
+                        busyConsumers: {type: integer, description: The leases that are being worked on.}
+                        idleConsumers: {type: integer, description: 'The group''s waiting polls on all hosts, counted about once a second. Polls that do not wait are not counted.'}
+                        messagesPerSecond: {type: [number, 'null'], description: 'Of all busy consumers, measured from pop to ack in their latest batches. Null before the first ack.'}
                         queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}
                         schedules: {type: array, items: {type: string}, description: 'In no_worker, the keys of up to ten schedules that a task has defined and that still add jobs.'}
                         seconds: {type: integer, description: In no_worker and starved. How long nobody has taken a ready job.}

@@ -408,6 +408,9 @@ create table queen.log_consumers (
     retry_offset bigint,                             -- of the last message that was nacked in order in a job queue
     retry_hash bytea,                                -- of its transaction id
     single_offsets int8range,                        -- these are delivered singly (transaction_isolate_v1)
+    released_leased_at timestamptz,                  -- with released_head, the start and first offset of the lease of the last ack; for why_leases_v1
+    released_head bigint,
+    renewed_at timestamptz,                          -- the last renewal by request, which may be of an earlier lease
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -553,6 +556,7 @@ create table queen.log_jobs (
     reason text,                          -- of a row at infinity that nobody has cancelled (functions/jobs/README.md)
     progress bytea,                       -- of its last attempt, stored like a payload
     reprieve reprieve,                    -- NULL = it has had none
+    renewed_at timestamptz,               -- the last renewal by request, which may be of an earlier lease
     primary key (group_id, partition_id, "offset")
 );
 create index log_jobs_by_hash on log_jobs (hash) where coalesce(ended_at, copied_at) is not null or attempts <> 1 or leased_at is null;

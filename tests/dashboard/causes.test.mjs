@@ -1,6 +1,7 @@
 // The diagnosis and what needs attention show each cause once, so that a flood of one hides no other.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
+import { ageSegments } from '../lib/internals/segments.mjs';
 import { useQueen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
@@ -72,5 +73,14 @@ describe('dashboard with a flood of one cause', () => {
         const states = async (query) => (await c.queen.get(`/api/v1/resources/attention?limit=3${query}`)).json.findings.map(({ state }) => state);
         assert.deepEqual(await states(''), ['paused', 'paused', 'paused']);
         assert.deepEqual(await states('&byCause=true'), ['paused', 'dead_letters', 'paused']);
+    });
+
+    it('says that a hot partition keeps one consumer busy', async () => {
+        await c.queen.push('ledger', FLOOD, '<b>hot</b>');
+        await ageSegments(c.instance, 'ledger', '1 minute');
+        await c.queen.take('ledger', FLOOD.slice(0, 1), BILLING);
+        await ui.visit('queue', { queue: 'ledger' });
+        await ui.sees('The backlog of the group billing is in 1 partition ("<b>hot</b>"), which keeps 1 consumer busy.');
+        assert.deepEqual(await texts('.badge.warn'), ['hot partition']);
     });
 });

@@ -1,7 +1,9 @@
 /* Sends the number of long polls of each queue and group to PostgreSQL, while there are any, and
- * once more when the last has left. */
+ * once more when the last has left. All workers count as a second of the wall clock begins, so that
+ * a consumer whose polls go to several of them is counted once. */
 #include "worker/status/parked.h"
 
+#include "base/clock.h"
 #include "pg/periodic.h"
 #include "worker/pop/wait/pop_set.h"
 
@@ -9,14 +11,20 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { IDLE_MS = 1000, INTERVAL_MS = 5000 };
+enum {
+    TICK_MS = 1000,
+    INTERVAL_TICKS = 5, /* between two counts, unless the number of polls changes */
+    CHEAP_MS = 50,      /* a count that took longer always waits for the interval */
+};
 
 struct parked {
     struct pg_periodic periodic;
     struct worker *w;
     char host[HOST_NAME_MAX + 1];
-    bool sent_any;   /* the last count had polls */
-    bool stored_any; /* PostgreSQL may hold such a count */
+    uint64_t sent_polls; /* in the last count */
+    int ticks;           /* since then */
+    bool was_cheap;
+    bool stored_any; /* PostgreSQL may hold a count with polls */
 };
 
 PG_STATEMENT(add_statement, "parked_add", "select queen.parked_add_v1($1, $2, $3, $4, $5, $6)",
@@ -59,7 +67,7 @@ static void parked_array(const struct table *sets, enum column column, enum pg_o
 static void parked_build(struct pg_job *job, struct pg_params *params)
 {
     struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
-    p->sent_any = p->w->pop->long_polls > 0;
+    p->sent_polls = p->w->pop->long_polls;
     pg_param_text(params, slice_of(p->host));
     pg_param_int4(params, getpid());
     parked_array(&p->w->pop->sets, QUEUE, PG_TEXT, params);
@@ -68,17 +76,30 @@ static void parked_build(struct pg_job *job, struct pg_params *params)
     parked_array(&p->w->pop->sets, BY_LABELS, PG_BOOL, params);
 }
 
+/* At least half a tick, so that a timer that fires early does not count twice. */
+static uint64_t next_tick_ms(void)
+{
+    uint64_t pause_ms = TICK_MS - (uint64_t)(clock_wall_us() / 1000) % TICK_MS;
+    return pause_ms < TICK_MS / 2 ? pause_ms + TICK_MS : pause_ms;
+}
+
 static uint64_t parked_skip(struct pg_job *job)
 {
-    const struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
-    return p->w->pop->long_polls == 0 && !p->stored_any ? IDLE_MS : 0;
+    struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
+    uint64_t polls = p->w->pop->long_polls;
+    if (p->ticks < INTERVAL_TICKS)
+        p->ticks++;
+    bool is_due = p->ticks == INTERVAL_TICKS || (p->was_cheap && polls != p->sent_polls);
+    return is_due && (polls > 0 || p->stored_any) ? 0 : next_tick_ms();
 }
 
 static uint64_t parked_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct parked *p = TABLE_OWNER(job, struct parked, periodic.job);
-    p->stored_any = p->sent_any || outcome->status != PG_DONE;
-    return INTERVAL_MS;
+    p->stored_any = p->sent_polls > 0 || outcome->status != PG_DONE;
+    p->was_cheap = outcome->status == PG_DONE && clock_mono_ms() - p->periodic.began_ms < CHEAP_MS;
+    p->ticks = 0;
+    return next_tick_ms();
 }
 
 static const struct pg_step parked_step = {&add_statement, parked_build, parked_done,
@@ -88,6 +109,7 @@ void parked_start(struct worker *w)
 {
     struct parked *p = mem_zalloc(sizeof *p);
     p->w = w;
+    p->ticks = INTERVAL_TICKS;
     if (gethostname(p->host, sizeof p->host - 1) != 0)
         (void)snprintf(p->host, sizeof p->host, "unknown");
     p->periodic =

@@ -69,7 +69,7 @@ const TONES = {
     reader_behind: 'warn', reader_no_match: 'warn', reader_empty: 'info', awaiting_copy: 'info',
     no_key: 'bad', unreadable: 'bad', write_failed: 'bad', not_copying: 'bad', source_paused: 'warn', push_maintenance: 'warn',
     duplicate_step: 'bad', expired_unread: 'bad', worker_stuck: 'bad', stuck: 'bad', dead: 'bad', failing: 'warn',
-    delivered_singly: 'warn',
+    delivered_singly: 'warn', hot_partition: 'warn', consumers_busy: 'warn',
 };
 
 /** @param {string} state */

@@ -25,7 +25,7 @@ begin
             else c.batch_retry_count
         end,
         released_at = case
-            when c_leased then c.lease_acquired_at -- as in cursor_acked_v1
+            when c_leased then p_now -- as in cursor_acked_v1
             when p_new >= queen.cursor_paused_for_v1(c) and c.released_at > p_now then p_now
             else c.released_at
         end,

@@ -49,6 +49,8 @@ begin
         end,
         consumption = p_row.consumption,
         failed_offset = p_row.failed_offset,
+        released_leased_at = c.lease_acquired_at,
+        released_head = c.attempt_offset,
         last_error = queen.nack_error_v1(p_row.last_error, p_new),
         shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_row.partition_id

@@ -171,7 +171,7 @@ begin
                     union all
                     select consumer.batch_end, consumer.worker_id, consumer.lease_expires_at,
                            consumer.lease_acquired_at, consumer.handoff_from,
-                           consumer.lease_acquired_at as released_at, -- as in cursor_acked_v1
+                           v_now as released_at, -- as in cursor_acked_v1
                            acked.upto, consumer.batch_retry_count, consumer.attempt_offset,
                            consumer.attempt_count,
                            consumer.total_consumed + acked.upto - consumer.committed,
@@ -184,6 +184,8 @@ begin
                 when acked.open then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
+            released_leased_at = consumer.lease_acquired_at,
+            released_head = consumer.attempt_offset,
             last_error = queen.nack_error_v1(consumer.last_error, acked.upto),
             generation = greatest(consumer.generation, consumer.total_consumed / 32),
             shelved = queen.log_unshelve_v1(row(consumer.*))

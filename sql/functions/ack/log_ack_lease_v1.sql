@@ -63,6 +63,8 @@ begin
                 when ack.upto < consumer.batch_end then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
+            released_leased_at = consumer.lease_acquired_at,
+            released_head = consumer.attempt_offset,
             last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
             generation = greatest(consumer.generation, consumer.total_consumed / 32),
             shelved = queen.log_unshelve_v1(row(consumer.*))

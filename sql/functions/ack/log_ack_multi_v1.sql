@@ -47,6 +47,8 @@ begin
                 = (select * from queen.cursor_released_v1(row(c.*), v_now, i.worker, coalesce(c.attempt_offset, c.committed + 1),
                                                           i.upto, i.count)),
                 last_change = nextval('queen.log_cursor_changes'),
+                released_leased_at = c.lease_acquired_at,
+                released_head = c.attempt_offset,
                 last_error = queen.nack_error_v1(c.last_error, i.upto),
                 shelved = queen.log_unshelve_v1(row(c.*))
             from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int

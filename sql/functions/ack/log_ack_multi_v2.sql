@@ -48,6 +48,8 @@ begin
                 when i.upto < c.batch_end then c.last_change
                 else nextval('queen.log_cursor_changes')
             end,
+            released_leased_at = c.lease_acquired_at,
+            released_head = c.attempt_offset,
             last_error = queen.nack_error_v1(c.last_error, i.upto),
             generation = greatest(c.generation, c.total_consumed / 32),
             shelved = queen.log_unshelve_v1(row(c.*))

@@ -72,7 +72,8 @@ begin
     with moved as (
         update queen.log_consumers c
         set lease_expires_at = greatest(
-            c.lease_expires_at, clock_timestamp() + make_interval(secs => greatest(p_seconds, 1)))
+            c.lease_expires_at, clock_timestamp() + make_interval(secs => greatest(p_seconds, 1))),
+            renewed_at = clock_timestamp()
         from unnest(v_held) as h, queen.log_cursor_row_v1(h.partition_id, h.consumer_group) as r
         where c.ctid = r.place
         returning c.partition_id, c.consumer_group, c.lease_expires_at

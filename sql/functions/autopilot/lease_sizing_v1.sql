@@ -35,7 +35,10 @@ begin
         v_limit := 1;
     elsif p_cursor.released_signal <> 'retry' and p_cursor.committed >= p_cursor.released_upto then
         v_alone_upto := greatest(v_alone_upto, p_cursor.released_end);
-    elsif v_limit is not null and p_cursor.released_at > c_last.leased_at then
+    elsif v_limit is not null
+        and p_cursor.batch_end is null
+        and p_cursor.released_at > c_last.leased_at
+    then
         v_limit := greatest(
             v_limit,
             least(

@@ -3,9 +3,8 @@
 --
 -- Parameters: p_next_worker, p_next_seconds  a lease of the message after the batch;
 --                 NULL seconds = none
--- Algorithm:  inside the batch, the position moves, and released_at becomes the batch's delivery,
---             which cursor_consumed_at_v1 then finds after a redelivery too. A later time would
---             look like the batch's end to lease_sizing_v1.
+-- Algorithm:  inside the batch, the position moves, and released_at becomes the ack's time, for
+--             cursor_consumed_at_v1.
 --             At its end this is cursor_released_v1, followed by cursor_leased_v1 for the next
 --             lease. The caller grants one only where that rule changes no further column.
 create or replace function queen.cursor_acked_v1(
@@ -39,7 +38,7 @@ language sql stable
 as $$
     select p_upto, p_cursor.total_consumed + p_count, p_cursor.batch_end, p_cursor.worker_id,
            p_cursor.lease_expires_at, p_cursor.lease_acquired_at, p_cursor.attempt_offset,
-           p_cursor.attempt_count, p_cursor.handoff_from, p_cursor.lease_acquired_at,
+           p_cursor.attempt_count, p_cursor.handoff_from, p_now,
            p_cursor.batch_retry_count, p_cursor.released_worker, p_cursor.released_from,
            p_cursor.released_end, p_cursor.released_upto, p_cursor.released_signal,
            p_cursor.released_offset

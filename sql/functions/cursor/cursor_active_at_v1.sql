@@ -1,4 +1,4 @@
--- cursor_active_at_v1: when a cursor was last claimed or released; NULL = never.
+-- cursor_active_at_v1: when a cursor was last claimed, acked or released; NULL = never.
 create or replace function queen.cursor_active_at_v1(
     p_cursor queen.log_consumers, p_now timestamptz
 )

@@ -1,9 +1,8 @@
 -- cursor_consumed_at_v1: when an ack last completed a message of an ordered cursor, or made a dead
 -- letter; NULL = never.
 --
--- Algorithm:  the common acks write only released_at: their own time at the end of a batch, and
---             the batch's delivery inside it. Other updates store the time with
---             cursor_consumption_v1, and it holds until total_consumed changes.
+-- Algorithm:  the common acks write their time only to released_at. Other updates store the time
+--             with cursor_consumption_v1, and it holds until total_consumed changes.
 create or replace function queen.cursor_consumed_at_v1(
     p_cursor queen.log_consumers, p_now timestamptz
 )

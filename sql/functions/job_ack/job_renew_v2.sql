@@ -28,7 +28,8 @@ begin
     perform from queen.jobs_lease_lock_v1(p_worker);
     with moved as (
         update queen.log_jobs j
-        set due_at = greatest(j.due_at, clock_timestamp() + make_interval(secs => p_seconds))
+        set due_at = greatest(j.due_at, clock_timestamp() + make_interval(secs => p_seconds)),
+            renewed_at = clock_timestamp()
         where j.worker_id = p_worker
           and j.leased_at is not null
           and (j.due_at >= clock_timestamp()) is true

@@ -32,7 +32,8 @@ returns table (
     ready_at timestamptz,
     next_at timestamptz,
     active_at timestamptz,
-    slow bigint
+    slow bigint,
+    renewed_at timestamptz
 )
 language sql stable
 as $$
@@ -50,7 +51,7 @@ as $$
                    .paused_until is null
                    then j.ready_at
            end,
-           j.next_at, j.active_at, coalesce(j.slow, 0)
+           j.next_at, j.active_at, coalesce(j.slow, 0), j.renewed_at
     from queen.log_partition_v1(p_partition_id) as p
     cross join lateral queen.log_cursors_v1(row(p.*)) as c
     cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as w

@@ -18,6 +18,7 @@
 --             oldest             when the first open one was pushed or replayed
 --             ready_at, next_at  when the first ready row fell due, and when the first pause ends
 --             active_at          the last delivery or nack
+--             renewed_at         the last renewal
 -- Algorithm:  it reads each row of jobs_counted_v1. After an outage, nearly all of them only wait,
 --             behind every cursor. Such a row is just counted from the index, unless another group
 --             may have one of that message.
@@ -44,7 +45,8 @@ create or replace function queen.job_figures_v1(
     out oldest timestamptz,
     out ready_at timestamptz,
     out next_at timestamptz,
-    out active_at timestamptz
+    out active_at timestamptz,
+    out renewed_at timestamptz
 )
 language plpgsql stable
 set work_mem = '32MB' set enable_seqscan = off set enable_bitmapscan = off
@@ -150,7 +152,7 @@ begin
                job."offset" >= consumer.head as unpassed,
                job.due_at < 'infinity' as open,
                queen.job_state_v1(other.job_row, c_now) as state,
-               crash_loop.crashing, crash_loop.slow,
+               crash_loop.crashing, crash_loop.slow, job.renewed_at,
                greatest(job.leased_at, job.ended_at) as active_at
         from unnest(p_group_ids, p_heads, p_floors) as consumer (group_id, head, floor)
         cross join lateral (
@@ -193,7 +195,8 @@ begin
                count(*) filter (where marks.slow) as slow,
                count(*) filter (where not marks.unpassed and marks.copied_at is null) as unconsumed,
                min(marks.copied_at) filter (where marks.open) as copied_at,
-               max(marks.active_at) as active_at
+               max(marks.active_at) as active_at,
+               max(marks.renewed_at) as renewed_at
         from marks
         group by marks."offset"
     )
@@ -211,9 +214,9 @@ begin
            coalesce(sum(message.unconsumed), 0),
            min(message."offset") filter (where message.unconsumed > 0),
            min(message.copied_at), min(message.ready_at), min(message.next_at),
-           max(message.active_at)
+           max(message.active_at), max(message.renewed_at)
     into pending, open, running, retrying, waiting, v_ahead, crashing, slow, unconsumed, v_first,
-         oldest, ready_at, next_at, active_at
+         oldest, ready_at, next_at, active_at, renewed_at
     from messages message;
 
     -- 6. Add the plain rows.

@@ -10,7 +10,7 @@
 -- Algorithm:  only active partitions can lag, once the group is seeded. The others come from the
 --             index of names, which is read up to the end of the page.
 -- Tables:     queues, log_groups, log_catalog, group_activity, those of group_is_shown_v1,
---             groups_idle_v1, cursor_lag_v1, parked_latest_v1 and group_partitions_json_v1 (read)
+--             groups_idle_v1, cursor_lag_v1, group_polls_v1 and group_partitions_json_v1 (read)
 -- Locks:      none
 create or replace function queen.group_progress_v1(
     p_group text, p_queue text, p_partition text, p_search text, p_sort text, p_limit int,
@@ -124,14 +124,7 @@ begin
                 queen.time_text_v1(greatest(v_activity.popped_at, v_active.leased_at))::json,
             'lastAckAt',
                 queen.time_text_v1(greatest(v_activity.acked_at, v_active.consumed_at))::json,
-            'waitingPolls', (
-                select coalesce(
-                    sum(
-                        (counted.latest_by_group
-                             -> queen.parked_group_key_v1(v_queue.id, p_group))::int),
-                    0)
-                from queen.parked_latest_v1() as counted
-            ),
+            'waitingPolls', queen.group_polls_v1(v_queue.id, p_group),
             'partitionCount', (
                 select resting.all_partitions
                     + (select count(*) from queen.log_active_v1(v_queue.id))

@@ -13,6 +13,13 @@ as $$
             'A consumer holds the head message and has not acknowledged it.',
             'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
             'an admin can end the lease.'),
+           ('leased/working',
+            'A consumer is working on this batch. By the pace of the recent acks, '
+            'its next one is not overdue.',
+            'Wait for the acks.'),
+           ('leased/renewed',
+            'A consumer holds the head message, and renews its lease.',
+            'Wait for the ack. If the handler never finishes, an admin can end the lease.'),
            ('leased/slow',
             'The batch is being done again, because a consumer needed longer than its lease and '
             'its ack was refused.',
@@ -92,6 +99,9 @@ as $$
            ('waiting',
             'Messages are ready, but no consumer of this group has taken them.',
             'Start or add consumers.'),
+           ('waiting/working',
+            'A batch has just been acked, and a waiting consumer is about to take the next.',
+            'Wait for the acks.'),
            ('waiting/idle',
             'Messages have been ready for over an hour, '
             'and no consumer of this group has been active in that time.',

@@ -30,6 +30,7 @@ returns table (
     pending bigint,
     oldest timestamptz,
     active_at timestamptz,
+    renewed_at timestamptz,
     attempts int,
     retries_used int,
     lease_expired boolean,
@@ -82,6 +83,7 @@ as $$
            backlog.oldest,
            greatest(
                queen.cursor_active_at_v1(backlog.cursor, p_now), backlog.active_at) as active_at,
+           greatest(consumer.renewed_at, backlog.renewed_at) as renewed_at,
            case
                when consumer.attempt_offset = backlog.head then consumer.attempt_count
                when consumer.attempt_offset < backlog.head

@@ -22,7 +22,8 @@
 --             A reading queue's group has no consumer that could be idle, slow or crashing, and its
 --             lag does not fill the queue. Nor does that of an absent group.
 -- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
---             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1 and
+--             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1,
+--             why_leases_v1, why_busy_v1, why_job_acked_at_v1 and
 --             queue_load_v1; consumer_groups_metadata, log_catalog, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(
@@ -44,8 +45,12 @@ as $$
 #variable_conflict use_column
 declare
     c_blob_bytes constant bigint := 32 << 20;
+    c_paced_cursors constant int := 1000; -- without a lease, that show the pace of their groups
+    c_least_backlog constant int := 10; -- with c_least_wait, for the findings of why_busy_v1
+    c_least_wait constant interval := '2 seconds';
     v_now constant timestamptz := clock_timestamp();
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
+    c_just_now constant timestamptz := v_now - interval '1 second';
     c_job constant uuid := queen.job_id_read_v1(p_partition);
     v_queue queen.queues;
     v_completed_before timestamptz; -- older messages go once they are consumed; NULL = none
@@ -100,6 +105,77 @@ begin
         window peers as (partition by consumer.partition_id, presence.is_absent),
                slowest_first as (peers order by consumer.pending desc)
     ),
+    -- 2a. Find the groups that hold a lease, and those whose waiting polls are about to get one.
+    --     The planner expects few cursors, so steps 2b, 2c and 9 use hashed sets instead of joins.
+    serving as materialized (
+        select cursors.consumer_group,
+               count(cursors.leased_until) as leased,
+               queen.group_polls_v1(v_queue.id, cursors.consumer_group) > 0 as has_polls
+        from cursors
+        where (cursors.leased_until is not null or cursors.active_at > c_just_now)
+          and not queen.group_is_reader_v1(cursors.consumer_group)
+        group by cursors.consumer_group
+    ),
+    -- 2b. Judge their leases, by the leased cursors and by those that were active last.
+    live_leases as materialized (
+        select judged.*
+        from (
+            select array_agg(latest.partition_id) as ids,
+                   array_agg(latest.consumer_group) as groups,
+                   array_agg(latest.is_passing) as passing
+            from (
+                select cursors.partition_id, cursors.consumer_group,
+                       cursors.unread > 0 and cursors.reason is null and cursors.attempts = 0
+                       and cursors.active_at > c_just_now
+                       and cursors.consumer_group in (
+                           select serving.consumer_group from serving where serving.has_polls
+                       ) as is_passing
+                from cursors
+                where (cursors.leased_until is not null or cursors.active_at > c_quiet_since)
+                  and (cursors.consumer_group in (select consumer_group from serving)) is true
+                order by cursors.leased_until is null, cursors.active_at desc
+                limit (select coalesce(sum(serving.leased), 0) from serving) + c_paced_cursors
+            ) as latest
+        ) as sample
+        cross join lateral queen.why_leases_v1(
+            sample.ids, sample.groups, sample.passing, v_now) as judged
+    ),
+    -- 2c. Explain each lasting backlog behind consumers that are at work.
+    busy as materialized (
+        select backlog.consumer_group,
+               queen.why_busy_v1(
+                   v_queue, backlog.consumer_group, working.leases, working.rate, backlog.held,
+                   backlog.partition, backlog.ready, backlog.room) as finding
+        from (
+            select cursors.consumer_group,
+                   count(*) filter (where lease.is_busy) as held,
+                   count(*) filter (where not lease.is_busy) as ready,
+                   min(cursors.partition) as partition,
+                   min(cursors.room) as room
+            from cursors
+            cross join lateral (
+                select (cursors.partition_id, cursors.consumer_group) in (
+                    select partition_id, consumer_group from live_leases where sign <> 'silent'
+                ) as is_busy
+            ) as lease
+            where cursors.unread > 0
+              and (lease.is_busy
+                   or cursors.reason is null
+                   or cursors.reason in ('max_concurrency', 'rate_limit'))
+            group by cursors.consumer_group
+            having sum(cursors.unread) >= c_least_backlog
+               and min(cursors.head_at) < v_now - c_least_wait
+               and bool_or(lease.is_busy)
+        ) as backlog
+        cross join lateral (
+            select count(*) as leases, sum(1 / lease.seconds_each) as rate
+            from (
+                select distinct lease_id, seconds_each
+                from live_leases
+                where consumer_group = backlog.consumer_group and sign <> 'silent'
+            ) as lease
+        ) as working
+    ),
     -- 3. Read the limits and findings of the whole queue.
     summary as materialized (
         select *
@@ -113,7 +189,8 @@ begin
                1 as cursors,
                cursors.pending,
                least(cursors.pending, 1) as partitions_pending,
-               cursors.leases, cursors.oldest, cursors.active_at, cursors.holds_back,
+               cursors.leases, cursors.oldest,
+               greatest(cursors.active_at, cursors.renewed_at) as active_at, cursors.holds_back,
                cursors.lease_expires_at, cursors.ready_at, cursors.retrying, cursors.next_at,
                case
                    when v_queue.retention_keep_last > 0 and cursors.oldest < v_completed_before
@@ -231,6 +308,7 @@ begin
                    chosen.delayed_until, chosen.limited_until,
                    chosen.lease_id as held_under,
                    null::bytea as blob,
+                   false as is_renewed,
                    0::bigint as unlisted
             where chosen.unread > 0 and (chosen.head = chosen.only_offset) is not false
             union all
@@ -245,7 +323,7 @@ begin
                    job.leased_until, coalesce(job.paused_until, replay.paused_until),
                    null as delayed_until, chosen.limited_until,
                    job.lease_id as held_under,
-                   job.blob, wanted.unlisted
+                   job.blob, job.is_renewed, wanted.unlisted
             from (
                 select chosen.only_offset as "offset", 0 as unlisted
                 where not p_by_cause or chosen.only_offset is not null
@@ -285,6 +363,23 @@ begin
                        )
                        then '/idle'
                    when verdict.state = 'waiting' and behind.is_absent then '/absent'
+                   when verdict.state = 'leased' and behind.slow is not true
+                       and (behind.is_renewed
+                            or not behind.is_row
+                            and (behind.partition_id, behind.consumer_group) in (
+                                select partition_id, consumer_group
+                                from live_leases
+                                where sign = 'renewed'
+                            ))
+                       then '/renewed'
+                   when verdict.state in ('leased', 'waiting') and behind.slow is not true
+                       and not behind.is_row
+                       and (behind.partition_id, behind.consumer_group) in (
+                           select partition_id, consumer_group
+                           from live_leases
+                           where sign = 'working'
+                       )
+                       then '/working'
                    when behind.behind_retry and verdict.state = 'leased' then '/retry'
                    when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
                    when verdict.state <> 'crash_loop' then ''
@@ -371,7 +466,14 @@ begin
                    'maxSize', summary.max_size,
                    'full', summary.is_full,
                    'schedules', summary.schedules,
-                   'findings', summary.findings,
+                   'findings', to_json(
+                       array(select json_array_elements(summary.findings))
+                       || array(
+                           select busy.finding
+                           from busy
+                           where busy.finding is not null
+                           order by busy.consumer_group
+                       )),
                    'heldBackBy', (
                        select by_group.consumer_group
                        from by_group
@@ -395,7 +497,12 @@ begin
                                            'leases', by_group.leases,
                                            'oldestSeconds', queen.seconds_since_v1(by_group.oldest),
                                            'lastActiveAt',
-                                               queen.time_text_v1(by_group.active_at)::json,
+                                               queen.time_text_v1(
+                                                   greatest(
+                                                       by_group.active_at,
+                                                       queen.why_job_acked_at_v1(
+                                                           v_queue.id, by_group.consumer_group))
+                                               )::json,
                                            'holdsBack', by_group.holds_back,
                                            'holdsRetention', (
                                                by_group.oldest_unspared < v_completed_before

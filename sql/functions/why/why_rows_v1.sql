@@ -30,6 +30,7 @@ returns table (
     reason text,
     leased_until timestamptz,
     paused_until timestamptz,
+    is_renewed boolean,
     blob bytea,
     expiries_since_late_ack int,
     lease_id text
@@ -90,6 +91,7 @@ begin
            end as reason,
            case when job.state = 'running' then job.due_at end as leased_until,
            case when job.state = 'retrying' then job.due_at end as paused_until,
+           queen.why_renews_v1(job.leased_at, job.renewed_at, job.due_at, p_now) as is_renewed,
            job.blob,
            job.expiries_now - job.late_ack_expiries as expiries_since_late_ack,
            case when job.leased_at is not null then job.worker_id collate "default" end as lease_id

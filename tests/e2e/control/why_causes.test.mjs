@@ -1,6 +1,7 @@
 // A flood of one cause hides no other: in the answer of why, and in queenctl why.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ageActivity } from '../../lib/internals/cursors.mjs';
 import { HOUR, jobIds, jobQueue, wide } from '../../lib/jobs.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
@@ -26,6 +27,7 @@ describe('the causes of a backlog', { concurrency: 4 }, () => {
         }
         await c.queen.push(queue, ['held', 'behind'], 'last');
         await c.queen.take(queue, ['held'], BUSY);
+        await ageActivity(c.instance, queue, '30 minutes'); // its ack is overdue
         return queue;
     }
 

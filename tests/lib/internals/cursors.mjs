@@ -49,3 +49,13 @@ export const deleteCursors = (instance, scope) => instance.psql(`delete from que
 /* When each of these leases began, in Unix microseconds. Those of one statement begin together. */
 export const leaseStarts = async (instance, leaseIds) => (await rowsOf(instance, `select 1e6 * extract(epoch from c.lease_acquired_at) as start
     from unnest(${literal(`{${leaseIds}}`)}::text[]) with ordinality as l (id, n) join queen.log_consumers c on c.worker_id::text = l.id order by l.n`)).map(({ start }) => start);
+
+/* For an hour, the last ack seems to have happened just now. */
+export const keepAckFresh = (instance, scope) => instance.psql(`update queen.log_consumers set released_at = now() + interval '1 hour' where ${chosen(scope)}`);
+
+/* Lets time pass for what the cursors and jobs remember of their pops, acks and renewals. No lease ends. */
+export const ageActivity = (instance, scope, interval) => instance.psql(`
+    update queen.log_consumers set ${earlier(interval, 'created_at', 'lease_acquired_at', 'released_at', 'released_leased_at', 'renewed_at')},
+        consumption.at = (consumption).at - interval ${literal(interval)}
+    where ${chosen(scope)};
+    update queen.log_jobs set ${earlier(interval, 'leased_at', 'renewed_at')} where ${chosen(scope)}`);

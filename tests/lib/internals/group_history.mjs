@@ -2,8 +2,8 @@
 import { literal } from './sql.mjs';
 
 /* As a worker of another host reports the waiting polls of a group. */
-export const reportParkedGroup = (instance, queue, group, polls) => instance.psql(
-    `select queen.parked_add_v1('another host', 1, array[${literal(queue)}], array[${polls}], array[${literal(group)}], '{false}')`);
+export const reportParkedGroup = (instance, queue, group, polls, host = 'another host') => instance.psql(
+    `select queen.parked_add_v1(${literal(host)}, 1, array[${literal(queue)}], array[${polls}], array[${literal(group)}], '{false}')`);
 
 /* Gives a group a past. Each point is [minutes ago, lag, age of the oldest pending message in seconds]. */
 export const addLagHistory = (instance, queue, group, points) => instance.psql(`

@@ -13,8 +13,8 @@ const TIMES = [
     ['log_totals', QUEUE, 'active_at'],
     ['log_segments', PARTITION, 'created_at'],
     ['log_txns', PARTITION, 'created_at'],
-    ['log_consumers', PARTITION, 'released_at', 'lease_acquired_at', 'lease_expires_at', 'jobs_floor'],
-    ['log_jobs', PARTITION, 'due_at', 'leased_at', 'ended_at'],
+    ['log_consumers', PARTITION, 'released_at', 'lease_acquired_at', 'lease_expires_at', 'jobs_floor', 'released_leased_at', 'renewed_at'],
+    ['log_jobs', PARTITION, 'due_at', 'leased_at', 'ended_at', 'renewed_at'],
     ['job_attempts', 'group_id in (select id from queen.log_groups where queue_id = q.id)', 'started_at', 'ended_at'],
     ['workers', 'key in (select worker from queen.worker_queues where queue = q.name)', 'started_at', 'seen_at', 'busy_at'],
 ];
