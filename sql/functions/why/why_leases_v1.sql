@@ -35,9 +35,8 @@ begin
                end as lease_id,
                queen.delivery_size_v1(row(consumer.*), consumer.committed + 1) as messages,
                consumer.attempt_count > 1 or queen.lease_is_retry_v1(row(consumer.*)) as is_repeat,
-               greatest(
-                   consumer.renewed_at,
-                   (consumer.sizing).renew_at - interval '1 second') as renewed_at,
+               consumer.renewed_at,
+               (consumer.sizing).renew_at - interval '1 second' as renewed_by_ack_at,
                acked.*,
                queen.cursor_consumed_at_v1(row(consumer.*), p_now) as acked_at,
                case
@@ -77,6 +76,7 @@ begin
                min(cursors.lease_acquired_at) as leased_at,
                min(cursors.lease_expires_at) as expires_at,
                max(cursors.renewed_at) as renewed_at,
+               max(cursors.renewed_by_ack_at) as renewed_by_ack_at,
                sum(cursors.messages) as messages,
                bool_or(cursors.is_repeat) as is_repeat,
                avg(earlier.seconds_each) as seconds_each
@@ -93,7 +93,12 @@ begin
                when extract(epoch from p_now - own.acked_at) < c_slack + 3 * own.seconds_each
                    then 'working'
                when queen.why_renews_v1(
-                   leases.leased_at, leases.renewed_at, leases.expires_at, p_now)
+                   leases.leased_at,
+                   greatest(
+                       leases.renewed_at,
+                       -- stands in for the acks in partitions that have come to rest
+                       case when own.acked_at is null then leases.renewed_by_ack_at end),
+                   leases.expires_at, p_now)
                    then 'renewed'
                when own.acked_at is not null or leases.is_repeat then 'silent'
                when pace.seconds_each is null then 'unknown'

@@ -121,6 +121,13 @@ describe('why on a queue with busy consumers', { concurrency: 6 }, () => {
         assert.deepEqual([GONE.test(found.a), GONE.test(found.b), (await finding(queue)).busyConsumers], [false, true, 1]);
     });
 
+    it('does not take the renewal that an ack has caused for a later sign of life', async () => {
+        const queue = await backlog(['hot']), batch = new Batch(c.queen, (await c.queen.pop(queue, { ...G, autopilot: true })).json);
+        await work(queue, batch, 10, 100);
+        await pass(queue, 100);
+        assert.match((await remedies(queue)).hot, GONE);
+    });
+
     it('keeps the finding between an ack and the next pop', async () => {
         const queue = await backlog(['hot']);
         await (await lease(queue, 'hot', 1)).complete();
