@@ -155,6 +155,7 @@ create table queen.log_catalog (
     dead bigint not null default 0,   -- dead letters
     name text not null,
     group_ids bigint[],               -- groups with a cursor; NULL = the partition is not counted yet
+    completed bigint[],               -- of those cursors, aligned; NULL = 0
     primary key (id),
     unique (queue_id, name) include (id)
 );
@@ -411,6 +412,7 @@ create table queen.log_consumers (
     released_leased_at timestamptz,                  -- with released_head, the start and first offset of the lease of the last ack; for why_leases_v1
     released_head bigint,
     renewed_at timestamptz,                          -- the last renewal by request, which may be of an earlier lease
+    completed bigint not null default 0,             -- messages that its moves have completed (functions/status/README.md)
     primary key (partition_id, consumer_group, generation)
 );
 
@@ -1493,6 +1495,25 @@ create table queen.retry_changes (
     group_id bigint not null
 );
 create index retry_changes_group on retry_changes (group_id);
+
+-- The counters of a queue or a group (functions/status/README.md). The roll-up deletes a row with its queue or group.
+create table queen.message_counts (
+    queue_id uuid not null,
+    group_id bigint not null,  -- log_groups.id; 0 = the queue
+    banked bigint not null,    -- the part of messages that came from count_changes
+    messages bigint not null,  -- pushed to the queue, or completed by the group
+    failed bigint not null,
+    changed_at timestamptz not null,
+    primary key (queue_id, group_id)
+);
+
+-- What is still to be added to message_counts.
+create table queen.count_changes (
+    group_id bigint not null,
+    messages bigint not null default 0,
+    failed bigint not null default 0,
+    queue_id uuid  -- may be NULL, except for group 0
+);
 
 -- One row for each message that became a dead letter, was dropped or was replayed to its group since the last roll-up of the queue metrics.
 create table queen.log_failures (

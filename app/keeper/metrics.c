@@ -14,6 +14,7 @@
 enum {
     INTERVAL_MS = 60000,
     RATES_MS = 5000,
+    MESSAGES_MS = 5000,
     /* Another host that has looked in the last so many seconds spares this one the work. */
     LOOK_MIN_AGE_S = 50,
     /* An end in good order waits so long for the last counters to be written. */
@@ -23,7 +24,7 @@ enum {
 struct metrics {
     struct keeper *keeper;
     struct loop_timer rates_timer, finish_timer;
-    struct pg_periodic counters, queues;
+    struct pg_periodic counters, queues, messages;
     uint64_t rates_at_ms; /* of the last rates, and the counters then: */
     uint64_t rates_requests, rates_messages, rates_beats, rates_late_ms;
     bool finishing;      /* metrics_finish() waits for the last counters */
@@ -38,6 +39,9 @@ PG_STATEMENT(counters_statement, "metrics_rollup",
 
 PG_STATEMENT(queues_statement, "queue_metrics_rollup",
              "select queues from queen.queue_metrics_rollup_v1($1)", PG_INT4);
+
+PG_STATEMENT(messages_statement, "message_counts_measure",
+             "select queen.message_counts_measure_v1()");
 
 #define METRICS_NAME(field)  pg_array_bytes(params, SLICE_LITERAL(#field));
 #define METRICS_VALUE(field) pg_array_int8(params, (int64_t)sum.field);
@@ -111,6 +115,14 @@ static uint64_t queues_done(struct pg_job *, const struct pg_outcome *)
 static const struct pg_step queues_step = {&queues_statement, queues_build, queues_done,
                                            "figures of queues were not recorded"};
 
+static uint64_t messages_done(struct pg_job *, const struct pg_outcome *)
+{
+    return MESSAGES_MS;
+}
+
+static const struct pg_step messages_step = {&messages_statement, NULL, messages_done,
+                                             "counters of queues and groups were not updated"};
+
 static uint64_t metrics_rate(uint64_t now, uint64_t before, uint64_t elapsed_ms)
 {
     return now > before ? (now - before) * 1000u / elapsed_ms : 0;
@@ -155,8 +167,10 @@ struct metrics *metrics_new(struct keeper *keeper)
     settings_queue_defaults(&keeper->settings, &m->queue_defaults);
     m->counters = (struct pg_periodic){.first = &counters_step, .component = "metrics"};
     m->queues = (struct pg_periodic){.first = &queues_step, .component = "metrics"};
+    m->messages = (struct pg_periodic){.first = &messages_step, .component = "metrics"};
     pg_periodic_start(&m->counters, keeper->loop, keeper->lane);
     pg_periodic_start(&m->queues, keeper->loop, keeper->lane);
+    pg_periodic_start(&m->messages, keeper->loop, keeper->lane);
     m->rates_timer.fire = rates_tick;
     loop_timer_set(keeper->loop, &m->rates_timer, now);
     return m;
@@ -186,6 +200,7 @@ void metrics_free(struct metrics *metrics)
     struct loop *loop = metrics->keeper->loop;
     pg_periodic_stop(&metrics->counters);
     pg_periodic_stop(&metrics->queues);
+    pg_periodic_stop(&metrics->messages);
     loop_timer_cancel(loop, &metrics->finish_timer);
     loop_timer_cancel(loop, &metrics->rates_timer);
     buf_free(&metrics->queue_defaults);

@@ -139,7 +139,8 @@ select is((select count(*) from jsonb_object_keys(queen.analytics_postgres_v1():
 
 -- prometheus
 create function pg_temp.scrape(p_like text) returns text language sql as $$
-    select string_agg(l, '; ') from regexp_split_to_table(queen.metrics_prometheus_v1(), '\n') l where l like p_like $$;
+    select string_agg(l, '; ') from regexp_split_to_table(queen.metrics_prometheus_v1(), '\n') l where l like p_like
+      and l !~ '_(pushed|completed|failed)_messages_total|queen_counters_' $$; -- 42_message_counts.sql has those
 delete from queen.queue_metrics_minute;
 delete from queen.stats;
 select is(pg_temp.scrape('# TYPE %'), '# TYPE queen_database_oldest_transaction_age_seconds gauge; '

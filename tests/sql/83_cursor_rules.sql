@@ -61,7 +61,7 @@ create function pg_temp.last_change(p_queue text) returns bigint language sql as
 select is(pg_temp.columns('open-' || n), pg_temp.columns('open-any'), n || ' leases as the general pop does')
 from unnest('{pinned,discover,one,batch,serve}'::text[]) as n;
 select ok(pg_temp.columns('open-' || n) @> (pg_temp.columns('open-any') || own::jsonb), n || ' differs only in ' || own)
-from (values ('newest', '{"lease_conflated": true}'), ('ack', '{"total_consumed": 1}'),
+from (values ('newest', '{"lease_conflated": true}'), ('ack', '{"total_consumed": 1, "completed": 1}'),
              ('push', '{"committed": 0, "attempt_offset": 1, "batch_end": 1}')) as v (n, own);
 select ok(pg_temp.last_change('open-' || n) > 0 and pg_temp.pop('open-' || n, 'other') like 'wait %', n || ' numbers its change, and its lease keeps others out')
 from unnest('{any,pinned,discover,one,batch,serve,newest,ack,push}'::text[]) as n;

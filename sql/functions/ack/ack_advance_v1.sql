@@ -1,10 +1,11 @@
 -- ack_advance_v1: moves a cursor forward to p_new, and leaves any lease as it is.
 --
 -- Parameters: p_row  the locked cursor
+--             p_completes  false: the messages are cancelled
 -- Tables:     log_consumers (update)
 -- Locks:      none; the caller holds the cursor
 create or replace function queen.ack_advance_v1(
-    p_row queen.log_consumers, p_new bigint, p_now timestamptz
+    p_row queen.log_consumers, p_new bigint, p_now timestamptz, p_completes boolean default true
 )
 returns void
 language plpgsql
@@ -16,6 +17,7 @@ begin
     update queen.log_consumers c
     set committed = p_new,
         total_consumed = c.total_consumed + p_new - p_row.committed,
+        completed = c.completed + p_completes::int * queen.cursor_completes_v1(p_row, p_new),
         consumption = case
             when c_leased then c.consumption
             else queen.cursor_consumption_v1(p_row, p_now, p_new - p_row.committed, true)

@@ -6,8 +6,8 @@
 --             p_new     the last offset that is completed
 --             p_worker, p_errors  as of log_ack_by_hash_v1; p_hashes  names of log_ack_resolve_v1
 -- Returns:    p_result, the answer of log_ack_by_hash_v1 so far, with the outcome added
--- Tables:     log_consumers (update), log_failures, log_passed_ranges (insert), log_partitions
---             (read)
+-- Tables:     log_consumers (update), log_failures, log_passed_ranges, count_changes (insert),
+--             log_partitions, log_groups (read)
 -- Locks:      none; the caller holds the cursor
 create or replace function queen.ack_in_order_v2(
     p_row queen.log_consumers,
@@ -34,6 +34,11 @@ declare
 begin
     -- 1. For a failure, read the group's retry limit and the retries that the message has used.
     if p_signal.status in ('failed', 'dlq') then
+        -- A repeat before the dead letter is filed is no new failure.
+        if p_row.handoff_from is null or p_row.failed_offset is distinct from p_signal.offset then
+            insert into queen.count_changes (group_id, failed)
+            select reader.id, 1 from queen.log_group_v1(p_queue.id, p_row.consumer_group) as reader;
+        end if;
         v_limit := (queen.options_in_force_v1(p_queue, p_row.consumer_group)).retry_limit;
         v_dlq_on := p_queue.dead_letter_queue or p_queue.dlq_after_max_retries;
         p_row.batch_retry_count := queen.retry_budget_used_v1(p_queue, p_row, p_signal.offset);
@@ -64,6 +69,7 @@ begin
         update queen.log_consumers consumer
         set committed = p_new,
             total_consumed = consumer.total_consumed + p_new - p_row.committed,
+            completed = consumer.completed + queen.cursor_completes_v1(p_row, p_new),
             consumption = queen.cursor_consumption_v1(
                 p_row, p_now, p_new - p_row.committed, p_new > p_row.committed),
             handoff_from = p_cursor + 1,

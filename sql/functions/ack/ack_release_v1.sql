@@ -47,6 +47,7 @@ begin
             when p_signal in ('failed', 'retry') then p_pause > interval '0'
             else c.released_pauses
         end,
+        completed = c.completed + queen.cursor_completes_v1(p_row, p_row.committed + c_completed),
         consumption = p_row.consumption,
         failed_offset = p_row.failed_offset,
         released_leased_at = c.lease_acquired_at,

@@ -76,7 +76,12 @@ begin
                    p_from - 1) as done
         from counted
     )
-    select span.*, aside.*
+    select span.*, aside.*,
+           (
+               select count(*)
+               from counted
+               where counted.status = 'completed' and counted.off > span.done
+           ) as completed_behind
     into v_rows
     from span
     cross join lateral (
@@ -177,6 +182,8 @@ begin
         last_change = nextval('queen.log_cursor_changes'),
         consumption = queen.cursor_consumption_v1(
             p_cursor, p_now, v_upto - p_cursor.committed, v_rows.completes),
+        completed = consumer.completed + queen.cursor_completes_v1(p_cursor, v_done)
+            + v_rows.completed_behind,
         last_error = queen.nack_error_v1(consumer.last_error, v_upto),
         generation = greatest(consumer.generation, consumer.total_consumed / 32),
         jobs_floor = least(consumer.jobs_floor, p_now, p_cursor.lease_expires_at),

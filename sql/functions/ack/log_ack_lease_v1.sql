@@ -65,6 +65,7 @@ begin
             end,
             released_leased_at = consumer.lease_acquired_at,
             released_head = consumer.attempt_offset,
+            completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), ack.upto),
             last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
             generation = greatest(consumer.generation, consumer.total_consumed / 32),
             shelved = queen.log_unshelve_v1(row(consumer.*))

@@ -49,6 +49,7 @@ begin
                 last_change = nextval('queen.log_cursor_changes'),
                 released_leased_at = c.lease_acquired_at,
                 released_head = c.attempt_offset,
+                completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
                 last_error = queen.nack_error_v1(c.last_error, i.upto),
                 shelved = queen.log_unshelve_v1(row(c.*))
             from (select u.pid, u.consumer_group, u.upto, coalesce(u.worker, '') as worker, u.count, u.ord::int

@@ -50,6 +50,7 @@ begin
             end,
             released_leased_at = c.lease_acquired_at,
             released_head = c.attempt_offset,
+            completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
             last_error = queen.nack_error_v1(c.last_error, i.upto),
             generation = greatest(c.generation, c.total_consumed / 32),
             shelved = queen.log_unshelve_v1(row(c.*))

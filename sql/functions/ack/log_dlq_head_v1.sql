@@ -65,6 +65,7 @@ begin
         = (select * from queen.cursor_released_v1(v_row, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off)),
         last_change = nextval('queen.log_cursor_changes'),
+        completed = c.completed + queen.cursor_completes_v1(v_row, p_off - 1),
         last_error = queen.nack_error_v1(c.last_error, p_off),
         shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation;

@@ -10,8 +10,8 @@
 --             queue: its name, if waiting polls should look again
 -- Algorithm:  of several items for one row, dlq wins over failed, that over retry, and that over
 --             completed.
--- Tables:     log_jobs (update, delete), log_failures, job_attempts (insert), log_dlq, queues,
---             log_groups (read), those of job_cursor_settle_v1, job_late_ack_v1,
+-- Tables:     log_jobs (update, delete), log_failures, count_changes, job_attempts (insert),
+--             log_dlq, queues, log_groups (read), those of job_cursor_settle_v1, job_late_ack_v1,
 --             job_late_success_v1, job_letters_acked_v1, jobs_front_v1, job_attempt_entry_v1 and
 --             job_attempts_trim_v1
 -- Locks, in order: the cursor FOR UPDATE, unless only delivered jobs are completed; log_jobs FOR
@@ -207,8 +207,15 @@ begin
           and decided.wins
           and decided.outcome in ('postponed', 'dropped')
     ),
-    -- 8. Count the dropped ones as failures, and record the attempts.
-    counted as (
+    -- 8. Count the outcomes, and record the attempts. A dying row counts when it is filed.
+    changes as (
+        insert into queen.count_changes (group_id, messages, failed)
+        select v_group_id, count(*) filter (where decided.status = 'completed'),
+               count(*) filter (where decided.status = 'failed')
+        from decided
+        where decided.wins and decided.outcome <> 'dying' and decided.status <> 'retry'
+        having count(*) > 0
+    ), counted as (
         insert into queen.log_failures
         select p_partition_id
         from decided

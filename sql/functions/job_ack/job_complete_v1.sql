@@ -8,7 +8,8 @@
 --             job_ack_v1.
 --             queue: its name, if the ack may have made room under maxConcurrency
 -- Algorithm:  the entries share one seq, because that orders only the entries of one job.
--- Tables:     log_jobs (delete), job_attempts (insert), log_catalog, queues, log_groups (read)
+-- Tables:     log_jobs (delete), job_attempts, count_changes (insert), log_catalog, queues,
+--             log_groups (read)
 -- Locks, in order: log_jobs ascending by key. (The plan is a nested loop over the sorted inputs.)
 --             Then those of job_renew_acked_v1 and job_letters_acked_v1.
 create or replace function queen.job_complete_v1(
@@ -96,8 +97,11 @@ begin
                   coalesce(log_jobs.hash, named.hash) as hash,
                   log_jobs.created_at, log_jobs.copied_at
     ),
-    -- 3. Record the attempts, if the queue keeps a history.
-    recorded as (
+    -- 3. Count them, and record the attempts if the queue keeps a history.
+    counted as (
+        insert into queen.count_changes (group_id, messages)
+        select removed.group_id, count(*) from removed group by removed.group_id
+    ), recorded as (
         insert into queen.job_attempts (
             group_id, "offset", seq, started_at, ended_at, attempts, failures, hash, outcome,
             created_at, copied_at)

@@ -5,8 +5,8 @@
 --             p_offsets .. p_errors  aligned, as of log_dlq_head_v1. Without a reason of its own, a
 --                 letter gets the row's last error.
 -- Returns:    a row for each new dead letter. A repeat finds no row, and files nothing.
--- Tables:     log_jobs (delete), those of dlq_insert_v1, job_dead_letter_v1, job_attempt_add_v1 and
---             job_cursor_settle_v1
+-- Tables:     log_jobs (delete), count_changes (insert), those of dlq_insert_v1,
+--             job_dead_letter_v1, job_attempt_add_v1 and job_cursor_settle_v1
 -- Locks, in order: the cursor FOR UPDATE, log_jobs in the order of p_offsets, which must ascend
 create or replace function queen.job_dead_letters_v1(
     p_partition_id uuid,
@@ -67,6 +67,7 @@ begin
                 v_cursor, c_group_id, v_job, off,
                 coalesce(nullif(p_errors[i], c_no_reason), v_job.last_error, c_no_reason),
                 p_message_ids[i], p_txns[i], p_payloads[i], id, v_job.created_at);
+            insert into queen.count_changes (group_id, failed) values (c_group_id, 1);
             return next;
         end loop;
     end if;
@@ -99,6 +100,9 @@ begin
                       - (deleted.expiries >= c_max_deliveries is true)::int as attempts,
                   coalesce(
                       nullif(request.error, c_no_reason), deleted.last_error, c_no_reason) as error
+    ), counted as (
+        insert into queen.count_changes (group_id, failed)
+        select c_group_id, 1 from removed where removed.attempts = (removed.job).attempts
     )
     select removed.off,
            queen.dlq_insert_v1(

@@ -7,8 +7,8 @@
 --             job must have had a lease that counts for maxDeliveries as expired, and the ack must
 --             not come from the lease whose nack has ended it.
 --             A dead letter that is being replayed or purged is left to that call.
--- Tables:     log_dlq, log_jobs (delete), those of job_hash_at_v1, job_attempt_add_v1 and
---             flow_offsets_settle_v1
+-- Tables:     log_dlq, log_jobs (delete), count_changes (insert), those of job_hash_at_v1,
+--             job_attempt_add_v1 and flow_offsets_settle_v1
 -- Locks:      the dead letters FOR UPDATE SKIP LOCKED; the caller holds the job's row, if it has
 --             one
 create or replace function queen.job_late_success_v1(
@@ -86,6 +86,7 @@ begin
         limit 1
     ) as a on true;
     perform queen.job_attempt_add_v1(p_queue, v_job, 'completed', null, p_result);
+    insert into queen.count_changes (group_id, messages) values (p_group_id, 1);
     perform queen.flow_offsets_settle_v1(p_partition_id, array[p_offset], array[p_offset]);
 end
 $$;

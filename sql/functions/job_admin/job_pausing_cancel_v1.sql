@@ -18,6 +18,6 @@ begin
         case when (p_cursor.last_error)."offset" = p_offset then (p_cursor.last_error).error end)
     on conflict
     do nothing;
-    perform queen.ack_advance_v1(p_cursor, p_offset, p_now);
+    perform queen.ack_advance_v1(p_cursor, p_offset, p_now, p_completes => false);
 end
 $$;

@@ -51,6 +51,7 @@ declare
     v_bytes bigint := 0; -- of that claim's answer
     v_dealt int[] := array_fill(0, array[cardinality(p_pops.budgets)]); -- by claim number
     v_total int := 0;
+    v_auto_acked int := 0;
     v_segment record;
     v_held bigint; -- the next offset that has a row
     v_size int;
@@ -134,6 +135,8 @@ begin
                         v_run_offsets := v_run_offsets || v_next;
                         v_run_takes := v_run_takes || take;
                         v_run_times := v_run_times || created_at;
+                    else
+                        v_auto_acked := v_auto_acked + take;
                     end if;
                     if p_sized[claim] and v_dealt[claim] = 0 then
                         -- the lease's leased_at, head, jobs and done
@@ -197,6 +200,7 @@ begin
     update queen.log_consumers consumer
     set committed = v_next - 1,
         total_consumed = consumer.total_consumed + v_total,
+        completed = consumer.completed + v_auto_acked,
         released_at = case when v_total > 0 then p_now else p_cursor.released_at end,
         passed_over = p_cursor.passed_over,
         job_leases = queen.job_leases_kept_v1(p_cursor.job_leases),

@@ -9,8 +9,8 @@
 --             Each row brings a whole segment, which the worker unpacks again, so a batch also ends
 --             at 4 MiB of those. A row whose message is gone is deleted, and takes no claim.
 -- Raises:     QE001, see log_auto_ack_check_v1
--- Tables:     log_jobs (update, delete), log_segments (read), those of job_attempt_add_v1,
---             job_auto_ack_add_v1 and suspect_job_judge_v1
+-- Tables:     log_jobs (update, delete), count_changes (insert), log_segments (read), those of
+--             job_attempt_add_v1, job_auto_ack_add_v1 and suspect_job_judge_v1
 -- Locks:      log_jobs FOR UPDATE SKIP LOCKED, that of suspect_job_judge_v1; the caller holds the
 --             cursor
 create or replace function queen.job_redeliver_v2(
@@ -145,6 +145,7 @@ begin
             v_places := v_places || v_row.place;
             v_claims := v_claims || claim;
         elsif take > 0 and queen.log_auto_ack_check_v1(v_row.blob) then
+            insert into queen.count_changes (group_id, messages) values (p_group_id, 1);
             v_gone := v_gone || v_row.place;
         end if;
         -- 2c. Return it.

@@ -3,8 +3,8 @@
 -- Parameters: p_how  returned: nobody was given them, so they are treated as after an ack with
 --                 unstarted completed: an autoAck pop has delivered them
 -- Returns:    how many there were
--- Tables:     log_jobs (update, delete), log_groups (read), those of jobs_front_v1 and
---             job_cursor_settle_v1
+-- Tables:     log_jobs (update, delete), count_changes (insert), log_groups (read), those of
+--             jobs_front_v1 and job_cursor_settle_v1
 -- Locks, in order: their cursor FOR UPDATE, those of jobs_lease_lock_v1. The caller holds no other
 --             cursor.
 create or replace function queen.job_lease_end_v1(p_worker text, p_how text)
@@ -44,6 +44,9 @@ begin
         where j.worker_id = p_worker and j.leased_at is not null;
     end if;
     get diagnostics v_rows = row_count;
+    if p_how = 'completed' then
+        insert into queen.count_changes (group_id, messages) values (v_cursor.group_id, v_rows);
+    end if;
     perform queen.job_cursor_settle_v1(
         v_cursor.partition_id, v_cursor.consumer_group, v_cursor.group_id,
         coalesce(v_front, v_now));

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_dead  aligned: the change in each one's dead letters
 -- Tables:     log_catalog (update), log_partitions, those of log_cursors_v1 (read), those of
---             log_totals_add_v1
+--             log_totals_add_v1 and counts_bank_v1
 -- Locks:      the log_catalog rows; the caller holds the partitions and has the turn
 --             (log_sweep_turn_v1)
 create or replace function queen.log_totals_count_v1(p_partition_ids uuid[], p_dead bigint[])
@@ -22,12 +22,14 @@ begin
             pushed = p.last_offset + 1 - coalesce(p.resumed_offset, p.first_offset, 0),
             consumed = c.consumed,
             dead = k.dead + u.dead,
-            group_ids = c.group_ids
+            group_ids = c.group_ids,
+            completed = c.completed
         from unnest(p_partition_ids, p_dead) as u (id, dead)
         cross join lateral queen.log_partition_v1(u.id) as p
         cross join lateral (
             select coalesce(sum((x.cursor).total_consumed), 0) as consumed,
                    coalesce(array_agg(x.group_id), '{}') as group_ids,
+                   array_agg((x.cursor).completed) as completed,
                    array_agg(
                        (p.queue_id, x.group_id, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
                         (x.cursor).total_consumed > 0,
@@ -42,5 +44,6 @@ begin
     select array(select c.k from counted c), array(select unnest(c.activity) from counted c)
     into v_after, v_activity;
     perform queen.log_totals_add_v1(v_before, v_after, v_activity);
+    perform queen.counts_bank_v1(v_before, v_after);
 end
 $$;

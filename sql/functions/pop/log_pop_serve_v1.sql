@@ -151,6 +151,7 @@ begin
             = (select * from queen.cursor_leased_v1(row(c.*), v_now, b.worker, b.lease_seconds, b.wanted, b.batch_end, false,
                                                     case when b.auto_ack then b.messages end, b.sizing)),
             last_change = nextval('queen.log_cursor_changes'),
+            completed = c.completed + case when b.auto_ack then b.messages else 0 end,
             expiries = b.expiries, generation = greatest(c.generation, c.total_consumed / 32)
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, s.sizing, sum(s.take)::bigint as messages

@@ -13,7 +13,8 @@
 --             nothing.
 --             It names a row of log_jobs or a whole batch, so it needs no hashes that may be
 --             purged.
--- Tables:     queues (read), flow_jobs (update), those of the functions called
+-- Tables:     queues, log_groups (read), flow_jobs (update), count_changes (insert), those of the
+--             functions called
 -- Locks, in order: those of queue_room_take_v1, its row of flow_jobs, those of
 --             sqs_partitions_lock_v1 and log_transaction_acks_v2
 create or replace function queen.sqs_redrive_v1(
@@ -63,6 +64,11 @@ begin
         where f.partition_id = queen.job_partition_v1(p_partition_id) and f."offset" = p_offset;
         v_ids := queen.sqs_partitions_lock_v1(array[p_target], array[copy_partition], p_counts);
         perform queen.log_transaction_acks_v2(array[p_lease], array[c_ack], null, false, false);
+        -- The ack has counted the message as completed, but it is a dead letter.
+        insert into queen.count_changes (group_id, messages)
+        select reader.id, -1
+        from queen.log_catalog_v1(queen.job_partition_v1(p_partition_id)) as catalog,
+             queen.log_group_v1(catalog.queue_id, c_ack.consumer_group) as reader;
         select 'moved', v_ids[1], a.base_offset
         into strict outcome, copy_partition_id, copy_offset
         from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, null) as a;

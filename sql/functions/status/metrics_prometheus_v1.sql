@@ -7,7 +7,7 @@
 --             the outbox are counted up to 10,000.
 --             Only a group that had ready jobs and a worker is checked again, so that its alert is not a minute late.
 -- Tables:     stats, queue_metrics_minute, group_losses, log_groups, queues, pg_stat_activity,
---             pg_prepared_xacts, those of metrics_overdue_v1, metrics_readers_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
+--             pg_prepared_xacts, those of metrics_overdue_v1, metrics_readers_v1, metrics_counts_v1, schedules_blocked_v1 and why_no_worker_v1 (read)
 -- Locks:      none
 create or replace function queen.metrics_prometheus_v1()
 returns text
@@ -36,6 +36,10 @@ as $$
         ('queen_group_oldest_pending_age_seconds', 'gauge', 'Age of the oldest pending message of the group, less the time for which the queue holds it back.'),
         ('queen_group_expired_messages_total', 'counter', 'Messages that a limit or a forced truncation deleted before the group had finished them.'),
         ('queen_group_last_expiry_age_seconds', 'gauge', 'Time since such a message was last deleted.'),
+        ('queen_queue_pushed_messages_total', 'counter', 'Messages stored in the queue, by all hosts.'),
+        ('queen_group_completed_messages_total', 'counter', 'Messages that the group has completed, on all hosts.'),
+        ('queen_group_failed_messages_total', 'counter', 'Deliveries that the group has acked as failed or dlq, on all hosts.'),
+        ('queen_counters_omitted_series', 'gauge', 'Queues and groups without those counters, because they exceed the limit of 1,000 each.'),
         ('queen_reader_judged_messages_total', 'counter', 'Messages of the source that the reading queue has judged by its current condition.'),
         ('queen_reader_matched_messages_total', 'counter', 'Those of the judged messages that met the condition.'),
         ('queen_reader_duplicate_messages_total', 'counter', 'Matches of the source that the reading queue dropped as duplicates.'),
@@ -146,6 +150,8 @@ as $$
             as figure (family, value)
         union all
         select * from queen.metrics_readers_v1()
+        union all
+        select * from queen.metrics_counts_v1()
         union all
         select b.prefix || 'pending_messages', b.labels, b.pending from backlog b
         union all

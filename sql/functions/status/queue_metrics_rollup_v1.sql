@@ -13,8 +13,8 @@
 --             replays_open_v1, metrics_backlog_v1 and metrics_jobs_v1 (read),
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
---             group_lag_add_v1, group_history_purge_v1, workers_purge_v1, lease_holders_trim_v1
---             and queue_sizes_trim_v1
+--             group_lag_add_v1, group_history_purge_v1, workers_purge_v1, lease_holders_trim_v1,
+--             message_counts_purge_v1 and queue_sizes_trim_v1
 -- Locks:      advisory (try), those of queue_sizes_trim_v1
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -167,6 +167,7 @@ begin
     delete from queen.backlog_changes c where c.minute < c_minute - c_history;
     delete from queen.queue_usage u where not exists (select 1 from queen.queues q where q.id = u.queue_id);
     perform queen.group_losses_purge_v1();
+    perform queen.message_counts_purge_v1();
     perform queen.group_history_purge_v1(v_last);
     delete from queen.queue_fetches f where not exists (select 1 from queen.queues q where q.id = f.queue_id);
     perform queen.queue_sizes_trim_v1();

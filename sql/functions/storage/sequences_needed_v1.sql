@@ -68,6 +68,11 @@ as $$
                          ),
                          (select max(x.until_epoch) from queen.reader_rules x),
                          (select max(x.group_id) from queen.group_activity x),
+                         (select max(x.group_id) from queen.message_counts x),
+                         (
+                             select max(x.group_id)
+                             from (select * from queen.count_changes limit p_rows) as x
+                         ),
                          (select max(x.group_id) from queen.group_lag_periods x),
                          (
                              select max(g.id)

@@ -65,6 +65,7 @@ begin
         count := v_to.frames;
         update queen.log_consumers c
         set committed = v_to.upto, total_consumed = c.total_consumed + v_to.upto - c.committed,
+            completed = c.completed + queen.cursor_completes_v1(v_row, v_to.upto),
             released_at = clock_timestamp(), -- as in cursor_acked_v1
             shelved = queen.log_unshelve_v1(row(c.*))
         where c.partition_id = p_partition_id and c.consumer_group = p_group and c.generation = v_row.generation

@@ -4,8 +4,8 @@
 -- Parameters: p_answer  of log_ack_by_hash_v1
 -- Returns:    as transaction_letters_v2
 -- Raises:     QT002, as of log_transaction_acks_v2
--- Tables:     log_consumers (update), log_failures (insert), those of log_dlq_head_v1 and
---             dlq_insert_v1
+-- Tables:     log_consumers (update), log_failures, count_changes (insert), log_groups (read),
+--             those of log_dlq_head_v1 and dlq_insert_v1
 -- Locks:      those of log_dlq_head_v1
 create or replace function queen.transaction_head_v2(
     p_ack queen.cursor_acks, p_answer jsonb, p_snapshots queen.letter_snapshot[]
@@ -17,6 +17,8 @@ declare
     c_head constant bigint := p_answer ->> 'off';
     c_upto constant bigint := p_answer -> 'behind' ->> 'upto';
     v_letters jsonb := coalesce(p_answer -> 'behind' -> 'letters', '[]');
+    c_failed constant int :=
+        jsonb_array_length(v_letters) + (p_answer -> 'behind' -> 'dropped')::int;
     v_missing jsonb;
     v_found int[]; -- places in p_snapshots, by offset
     v_retries int[];
@@ -68,10 +70,16 @@ begin
         insert into queen.log_failures
         select p_ack.partition_id
         from generate_series(1, (p_answer -> 'behind' -> 'dropped')::int);
+        insert into queen.count_changes (group_id, failed)
+        select reader.id, c_failed
+        from queen.log_catalog_v1(p_ack.partition_id) as catalog,
+             queen.log_group_v1(catalog.queue_id, p_ack.consumer_group) as reader
+        where c_failed > 0;
         update queen.log_consumers consumer
         set committed = c_upto,
             released_upto = c_upto,
             total_consumed = consumer.total_consumed + c_upto - c_head,
+            completed = consumer.completed + c_upto - c_head - c_failed,
             last_error = queen.nack_error_v1(consumer.last_error, c_upto),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         where consumer.ctid = (

@@ -63,6 +63,7 @@ describe('tenants', () => {
         assert.ok(status.text.includes(`"${named.id}/shop.orders"`));
         const { text } = await unnamed.send('GET', '/metrics/prometheus');
         assert.ok(text.includes(`queue="shop.orders",tenant="${named.id}"`));
+        assert.ok(text.includes(`queen_queue_pushed_messages_total{queue="shop.orders",tenant="${named.id}"} `));
         assert.doesNotMatch(text, / {20}/);
     });
 
