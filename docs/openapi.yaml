@@ -410,7 +410,7 @@ tags:
 
       ## Locks and semaphores
 
-      - A permit is the key `<name>#<slot>` in the namespace `queen-locks`. `limit` (up to 1,024) makes the lock a semaphore; all its users must send the same limit.
+      - A permit is the key `<name>#<slot>` in `queen-locks`, or in `queen-locks.<namespace>`. `limit` (up to 1,024) makes the lock a semaphore; all its users must send the same limit.
       - `token` is a fencing token: it rises with each holder and each renewal. A renewal invalidates the previous token.
       - The last renewal can be repeated with the previous token. Each repeat returns a higher token, and the permit has at least `ttlSeconds` to live.
         If a delayed repeat replaces your token, that token still renews and releases the permit, but its `guard` fails until you renew. This covers 16 repeats.
@@ -7354,6 +7354,7 @@ components:
       properties:
         op: {type: string, enum: [acquire, renew, release, get]}
         name: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f#]*$'}
+        namespace: {type: string, maxLength: 52, pattern: '^([a-z0-9][a-z0-9._-]*)?$', description: Locks of one name in two namespaces are two locks. It must not start with queen-.}
         owner: {type: string, minLength: 1, maxLength: 256, pattern: '^[^\x00-\x1f]*$'}
         ttlSeconds: {$ref: '#/components/schemas/TtlSeconds', description: Required for acquire and renew.}
         limit: {type: integer, minimum: 1, maximum: 1024, description: 'Permits. A call may name 4,096 in all. The default is 1.'}

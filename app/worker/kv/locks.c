@@ -10,6 +10,7 @@
 #include <inttypes.h>
 
 enum { LOCKS_MAX_OPS = 64, LOCKS_MAX_PERMITS = 4096, LOCK_MAX_LIMIT = 1024, LOCK_NAME_BYTES = 256 };
+enum { LOCK_NAMESPACE_BYTES = 52 }; /* "queen-locks." takes the rest of a key's namespace */
 #define LOCK_MAX_TTL_S INT64_C(3155760000) /* a hundred years, as for any key */
 
 PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v1($1::jsonb)", PG_TEXT);
@@ -17,7 +18,7 @@ PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v1($1::json
 struct locks_reader {
     struct arena *arena;
     struct buf ops; /* the JSON for SQL */
-    struct slice names[LOCKS_MAX_OPS];
+    struct slice names[LOCKS_MAX_OPS], namespaces[LOCKS_MAX_OPS];
     size_t index;
     int64_t permits;
     bool competes;      /* some operation is neither a renewal nor a release */
@@ -57,6 +58,38 @@ static bool lock_copy_number(struct locks_reader *in, struct json_value v, const
     return true;
 }
 
+static bool lock_namespace_is_valid(struct slice name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        char c = name.p[i];
+        bool is_separator = c == '.' || c == '_' || c == '-';
+        if (!(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && !(is_separator && i > 0))
+            return false;
+    }
+    struct slice reserved = SLICE_LITERAL("queen-");
+    return name.n <= LOCK_NAMESPACE_BYTES &&
+           (name.n < reserved.n || memcmp(name.p, reserved.p, reserved.n) != 0);
+}
+
+/* Writes the namespace of the lock's keys. An empty namespace is the same as none. */
+static bool lock_copy_namespace(struct locks_reader *in, struct json_value v)
+{
+    struct slice *name = &in->namespaces[in->index];
+    in->reason = "locks_bad_namespace";
+    if (!json_field_string(v, "namespace", in->arena, name, &in->err))
+        return false;
+    if (!lock_namespace_is_valid(*name))
+        return err_set(&in->err,
+                       "namespace must have up to %d of a-z 0-9 . _ -, start with a letter or "
+                       "digit, and not start with queen-",
+                       LOCK_NAMESPACE_BYTES);
+    BUF_PUT_LITERAL(&in->ops, ",\"ns\":\"queen-locks");
+    if (name->n > 0)
+        buf_printf(&in->ops, ".%.*s", SLICE_WHOLE(*name));
+    buf_putc(&in->ops, '"');
+    return true;
+}
+
 static bool lock_copy_name(struct locks_reader *in, struct json_value v)
 {
     struct slice *name = &in->names[in->index];
@@ -65,7 +98,8 @@ static bool lock_copy_name(struct locks_reader *in, struct json_value v)
     if (memchr(name->p, '#', name->n) != NULL)
         return lock_refuse(in, "locks_bad_name", "name must not contain #");
     for (size_t i = 0; i < in->index; i++)
-        if (slice_equal(*name, in->names[i]))
+        if (slice_equal(*name, in->names[i]) &&
+            slice_equal(in->namespaces[in->index], in->namespaces[i]))
             return lock_refuse(in, "locks_duplicate_in_call", "a call may name each lock once");
     return true;
 }
@@ -80,9 +114,10 @@ static bool lock_uses(bool used, struct json_value v, const char *field)
 
 static bool lock_read(struct locks_reader *in, struct json_value element)
 {
-    struct json_value op, name, owner, ttl, forever, limit, token, slot, tenant[3];
+    struct json_value op, name, namespace, owner, ttl, forever, limit, token, slot, tenant[3];
     const struct json_field fields[] = {{"op", &op},
                                         {"name", &name},
+                                        {"namespace", &namespace},
                                         {"owner", &owner},
                                         {"ttlSeconds", &ttl},
                                         {"forever", &forever},
@@ -104,7 +139,7 @@ static bool lock_read(struct locks_reader *in, struct json_value element)
         return lock_refuse(in, "locks_unknown_op", "op must be acquire, renew, release or get");
     in->competes |= !holds;
     buf_printf(&in->ops, "%s{\"op\":%.*s", in->index > 0 ? "," : "", SLICE_WHOLE(op.raw));
-    if (!lock_copy_name(in, name))
+    if (!lock_copy_namespace(in, namespace) || !lock_copy_name(in, name))
         return false;
     if (json_present(forever) || (takes && !json_present(ttl)))
         return lock_refuse(in, "locks_ttl_required",

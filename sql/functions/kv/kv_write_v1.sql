@@ -93,7 +93,7 @@ begin
             version := case when v_live then v_row.version else 0 end;
             if not (applied and v_live and v_name = 'delete') then
                 return;
-            elsif v_row.generation = queen.kv_first_generation_v1() and split_part(v_ns, '/', -1) <> 'queen-locks' then
+            elsif v_row.generation = queen.kv_first_generation_v1() and split_part(split_part(v_ns, '/', -1), '.', 1) <> 'queen-locks' then
                 delete from queen.kv k where k.ctid = v_row.place;
                 return;
             end if;

@@ -1,7 +1,7 @@
 -- lock_apply_v1: one operation on a lock.
 --
--- Parameters: p_op  {op, name, owner, ttlSeconds, limit, slot, token}, validated by the worker.
---                   Without slot, the token identifies the permit.
+-- Parameters: p_op  {op, ns, name, owner, ttlSeconds, limit, slot, token}, validated by the worker.
+--                   ns is the namespace of its keys. Without slot, the token identifies the permit.
 -- Returns:    the members of its result, as JSON text without braces
 -- Tables:     kv
 -- Locks, in order: that of lock_owner_wait_v1, permits of this lock, ascending by key
@@ -10,7 +10,7 @@ returns text
 language plpgsql
 as $$
 declare
-    c_plain_ns constant text := 'queen-locks';
+    c_plain_ns constant text := coalesce(p_op ->> 'ns', 'queen-locks');
     c_ns constant text := queen.tenant_prefix_v1(queen.scope_tenant_v1()) || c_plain_ns;
     c_now constant timestamptz := clock_timestamp();
     c_op constant text := p_op ->> 'op';

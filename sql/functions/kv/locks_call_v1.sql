@@ -3,7 +3,7 @@
 -- Parameters: p_ops  an array of operations for lock_apply_v1, each on another lock
 -- Raises:     QS001 kv_disabled, unless the call only releases
 -- Tables:     kv, system_state (read)
--- Locks, in order: those of lock_apply_v1, ascending by key
+-- Locks, in order: those of lock_apply_v1, ascending by namespace and key
 create or replace function queen.locks_call_v1(p_ops jsonb)
 returns text
 language plpgsql
@@ -18,7 +18,7 @@ begin
     for v_op, v_index in
         select e.op, e.ord - 1
         from jsonb_array_elements(p_ops) with ordinality as e (op, ord)
-        order by (e.op ->> 'name' || '#') collate "C"
+        order by (e.op ->> 'ns') collate "C", (e.op ->> 'name' || '#') collate "C"
     loop
         if v_op ->> 'op' <> 'release' then
             perform queen.kv_require_on_v1();

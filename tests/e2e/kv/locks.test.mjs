@@ -58,6 +58,26 @@ describe('locks', () => {
         for (const key of ['since', 'expiresAt', 'renewedAt']) assert.match(holder[key], TIME);
     });
 
+    it('is another lock in each namespace, and an empty namespace is none', async () => {
+        const name = unique(), namespace = `billing.${'x'.repeat(44)}`;
+        const [plain, named] = [await acquire(name), await acquire(name, { namespace })];
+        assert.deepEqual([plain.guard.ns, named.guard.ns], ['queen-locks', `queen-locks.${namespace}`]);
+        for (const taken of ['', null, namespace]) assert.equal((await acquire(name, { namespace: taken })).reason, 'held');
+        assert.equal((await kv(named.guard)).applied, true);
+        assert.equal((await lock('release', name, { token: named.token })).reason, 'lost');
+        const { token } = await lock('renew', name, { namespace, token: named.token, ttlSeconds: 600 });
+        assert.equal((await lock('release', name, { namespace, token })).released, true);
+        const { results } = await post('locks', [{ op: 'get', name, namespace }, { op: 'get', name }]);
+        assert.deepEqual(results.map(({ held }) => held), [false, true]);
+    });
+
+    it('refuses a namespace that is no name, and one lock twice in a call', async () => {
+        const reasonOf = async (...namespaces) =>
+            (await c.queen.post('/api/v1/locks', namespaces.map((namespace) => ({ op: 'get', name: 'n', namespace })))).json.reason;
+        for (const wrong of ['Billing', '-a', 'a/b', 'a"', 'a\0', 'queen-x', 'x'.repeat(53), 7]) assert.equal(await reasonOf(wrong), 'locks_bad_namespace');
+        assert.equal(await reasonOf('a', 'a'), 'locks_duplicate_in_call');
+    });
+
     it('is extended, and never shortened, when its holder acquires it again', async () => {
         const name = unique();
         for (const [owner, hours, left] of [['a', 1, 1], ['a', 3, 3], ['a', 2, 3], ['b', 5, 3]]) {
