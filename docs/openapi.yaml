@@ -1424,6 +1424,8 @@ paths:
                         namespace: {type: string}
                         task: {type: string}
                         createdAt: {type: string, format: date-time}
+                        options: {$ref: '#/components/schemas/QueueOptions', description: 'Without the labels, from, where, partitionBy and start.'}
+                        route: {$ref: '#/components/schemas/ListedRoute'}
                         partitions: {type: integer}
                         retainedBytes: {$ref: '#/components/schemas/RetainedBytes'}
                         segments: {$ref: '#/components/schemas/SegmentCounts'}
@@ -7642,6 +7644,20 @@ components:
         from: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its sources, if it has any.'}
         partitionBy: {type: string}
         readers: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its readers, if it has any that the token may see.'}
+    ListedRoute:
+      type: [object, 'null']
+      description: Null unless the queue reads others, or is read by one that the token may see.
+      properties:
+        from: {type: array, items: {$ref: '#/components/schemas/ListedRouteLink'}}
+        partitionBy: {type: string}
+        catchingUp: {type: boolean}
+        readers: {type: array, items: {$ref: '#/components/schemas/ListedRouteLink'}}
+        holders: {type: array, maxItems: 0, items: {}, description: 'Always empty, because a link is a copy.'}
+    ListedRouteLink:
+      type: object
+      properties:
+        queue: {type: string}
+        where: {type: string, description: Empty without a condition.}
     QueueRouteCounts:
       type: object
       description: Present with route, and has an entry for each of its entries. The counts restart when that condition changes.

@@ -19,6 +19,7 @@ begin
         v_before := pg_temp.reads(p_tables);
         perform queen.why_readers_v1(queues) from queen.queues where name = p_queue;
         perform queen.queue_route_json_v1(queues) from queen.queues where name = p_queue;
+        perform queen.queue_route_listed_v1(queues) from queen.queues where name = p_queue;
     end loop;
     return pg_temp.reads(p_tables) - v_before;
 end $$;

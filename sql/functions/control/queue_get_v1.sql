@@ -14,8 +14,7 @@ as $$
     select queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
         'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
         'createdAt', queen.time_text_v1(q.created_at)::json,
-        'options', (select json_object_agg(o.option, to_jsonb(q) -> o.col) from queen.queue_options_v1() as o
-                    where to_jsonb(q) -> o.col <> 'null'),
+        'options', queen.queue_options_json_v1(q),
         'partitions', coalesce(l.partitions, '[]'),
         'totals', queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead),
         'retainedBytes', (select r.bytes from queen.queue_retained_v1(q.id) as r),

@@ -1,4 +1,4 @@
--- queues_list_v2: the queues with their message counts.
+-- queues_list_v2: the queues with their options and message counts.
 --
 -- Parameters: p_search  see listing_finds_v1
 --             p_sort    'pending' = largest backlog first, 'bytes' = largest size first; otherwise
@@ -10,7 +10,7 @@
 --             limits if it has any.
 -- Algorithm:  only the queues of the page are counted, unless it is sorted by backlog
 -- Tables:     queues, queue_usage, those of queue_load_v1, queue_leases_v1, why_no_worker_v1,
---             queue_retained_v1 and parked_now_v1 (read)
+--             queue_retained_v1, queue_route_listed_v1 and parked_now_v1 (read)
 -- Locks:      none
 create or replace function queen.queues_list_v2(
     p_search text, p_sort text, p_limit int, p_offset int, p_count boolean
@@ -20,6 +20,9 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 declare
+    -- Queen MQ's command line reads these from the row and its route. Among the options, it would
+    -- report them as changes.
+    c_elsewhere constant text[] := '{namespace,task,from,where,partitionBy,start}';
     -- 1. Find the caller's queues that match the search.
     v_found constant uuid[] := array(
         select queues.id
@@ -58,6 +61,8 @@ begin
                                     'namespace', queues.namespace,
                                     'task', queues.task,
                                     'createdAt', queen.time_text_v1(queues.created_at)::json,
+                                    'options', queen.queue_options_json_v1(queues, c_elsewhere),
+                                    'route', queen.queue_route_listed_v1(queues),
                                     'partitions', coalesce(load.partitions, 0),
                                     'retainedBytes', retained.bytes,
                                     'segments', json_build_object(

@@ -25,7 +25,7 @@ describe('resources', { concurrency: 4 }, () => {
         await c.queen.popPartition(queue, 'p1', { consumerGroup: 'g', batch: 1 });
         const { queues } = await get('/api/v1/resources/queues?stats=live');
         const entry = queues.find((q) => q.name === queue);
-        assert.deepEqual(Object.keys(entry), ['id', 'name', 'namespace', 'task', 'createdAt', 'partitions', 'retainedBytes', 'segments', 'messages']);
+        assert.deepEqual(Object.keys(entry), ['id', 'name', 'namespace', 'task', 'createdAt', 'options', 'route', 'partitions', 'retainedBytes', 'segments', 'messages']);
         assert.deepEqual([entry.id, entry.namespace, entry.task, entry.partitions], [queueId, 'n', 't', 2]);
         assert.match(entry.createdAt, TIME);
         assert.deepEqual(entry.messages, { total: 3, pending: 3, processing: 1 });

@@ -52,6 +52,17 @@ test('a token must cover each source to begin or change an intake, but not to re
     assert.deepEqual(await groupsOf(admin, source), []);
 });
 
+test('the queue list shows a token no reader that it may not see', async () => {
+    const source = await newQueue(admin), [seen, hidden] = [await newQueue(admin, { from: source }), await newQueue(admin, { from: source })];
+    const routeFor = async (queues) => {
+        const client = await clientOf(keyed, { role: 'read-only', queues }), answer = await client.get('/api/v1/resources/queues');
+        assert.ok(!answer.text.includes(hidden), answer.text);
+        return answer.json.queues.find((row) => row.name === source).route;
+    };
+    assert.equal(await routeFor([source]), null);
+    assert.deepEqual((await routeFor([source, seen])).readers, [{ queue: seen, where: '' }]);
+});
+
 test('a tenant reads only its own queue of that name', async () => {
     const [one, two] = await Promise.all([1, 2].map(() => clientOf(keyed, { role: 'admin' }, { 'X-Queen-Tenant': randomUUID() })));
     const [source, reader] = [await newQueue(admin), unique()];
