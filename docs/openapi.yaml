@@ -1007,9 +1007,9 @@ paths:
         - With status 200, the `error` of a rollback starts with `QTXN transaction rolled back:`, or with `QDUP` for a duplicate, and then explains it.
         - An ack uses its own `leaseId`, which must be live. Without one, it uses the partition's live lease if `requiredLeases` or another ack names it.
         - Behind a message that becomes a dead letter or is dropped, the other acks count too. They stop at a message that will be retried, or that has no ack and no `completed` after it.
-        - A `completed` behind a message that will be retried rolls the transaction back with `ack_rejected`, and the batch's messages are next delivered singly.
+        - A `completed` behind a message that will be retried rolls the transaction back with `rejected_ack`, and the batch's messages are next delivered singly.
           A transaction of acks alone commits, and that result has `"redelivers":true`.
-        - A step that acks under a lease commits once. It is rolled back with `ack_rejected` if the lease has ended or the message is already settled.
+        - A step that acks under a lease commits once. It is rolled back with `rejected_ack` if the lease has ended or the message is already settled.
         - The steps and plain acks of one batch may arrive in any order. A message's step still commits, once, after a later message was acked or dead-lettered.
           That holds also if the lease has ended meanwhile, until an hour after it would have expired.
         - With `positions`, or without acks, every lease in `requiredLeases` must be live. Otherwise only the leases of the acks are checked.

@@ -35,6 +35,12 @@ export const ADMITTED = [
         changelog: '`spread: 0` no longer makes a job queue serial',
     }))),
     {
+        file: 'tests/e2e/docs/commands.test.mjs',
+        test: 'exactly-once',
+        error: /rejected_ack/,
+        changelog: '`ack_rejected` is now `rejected_ack`',
+    },
+    {
         file: 'tests/e2e/docs/migration.test.mjs',
         test: 'confines a caller by the claim of its token, and not by X-Queen-Scope',
         error: /403 !== 204/,

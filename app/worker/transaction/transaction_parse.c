@@ -144,7 +144,7 @@ static void hopeless(struct txn_parse *p, size_t index, struct slice text)
         return;
     p->hopeless = true;
     (void)refuse(p, 200, "operation %zu: %.*s", index, SLICE_ARGS(text));
-    p->refusal->reason = "ack_rejected";
+    p->refusal->reason = "rejected_ack";
 }
 
 static bool cursor_equal(const struct table_node *node, const void *key)

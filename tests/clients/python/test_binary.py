@@ -60,7 +60,7 @@ class ClientOptions(Scenario):
                          [[n, kind] for n, kind in enumerate(["push"] * 5 + ["ack", "push", "kv", "timer"])])
         with self.assertRaises(Exception):
             await step().commit()
-        self.assertEqual(self.responses[-1].json()["reason"], "ack_rejected")
+        self.assertEqual(self.responses[-1].json()["reason"], "rejected_ack")
         self.assertEqual((data(await self.stored(out)), (await client.kv.get(self.name, "steps"))["value"]), (VALUES + ["last"], 1))
         self.assertTrue(await client.timers.peek(out, "k"))
         await self.assert_drained()

@@ -44,10 +44,10 @@ class Transactions(Scenario):
         [stalled] = await self.take(self.group("g"), 1)
         await self.queue().config({"lease_time": 300}).create()
         [successor] = await self.take(self.group("g"), 1)
-        await self.assert_rolled_back(self.step(stalled, "before the successor"), "ack_rejected")
+        await self.assert_rolled_back(self.step(stalled, "before the successor"), "rejected_ack")
         self.assertTrue(await self.step(successor, "successor").commit())
-        await self.assert_rolled_back(self.step(stalled, "after the successor"), "ack_rejected")
-        await self.assert_rolled_back(self.step(successor, "repeated"), "ack_rejected")
+        await self.assert_rolled_back(self.step(stalled, "after the successor"), "rejected_ack")
+        await self.assert_rolled_back(self.step(successor, "repeated"), "rejected_ack")
         self.assertEqual(data(await self.stored(self.out)), ["successor"])
         await self.assert_drained("g")
 

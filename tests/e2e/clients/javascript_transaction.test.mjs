@@ -41,7 +41,7 @@ describe('transactions of the JavaScript client', { concurrency: 4 }, () => {
         await new Batch(c.queen, stale).expired();
         const held = await js.pop(from, { wait: true, timeoutMs: 10000 });
         assert.equal(held.length, 1);
-        await assert.rejects(js.transaction().ack(stale.messages).push(to, ['never']).commit(), { reason: 'ack_rejected' });
+        await assert.rejects(js.transaction().ack(stale.messages).push(to, ['never']).commit(), { reason: 'rejected_ack' });
         assert.deepEqual(await js.pop(to), []);
     });
 
@@ -89,7 +89,7 @@ describe('transactions of the JavaScript client', { concurrency: 4 }, () => {
                 relay.next(fault);
                 // The repeat of a transaction that committed is told that its message is there already.
                 if (fault === 'refuse') assert.equal((await transaction.commit()).success, true);
-                else await assert.rejects(transaction.commit(), (e) => ['duplicate', 'ack_rejected'].includes(e.reason));
+                else await assert.rejects(transaction.commit(), (e) => ['duplicate', 'rejected_ack'].includes(e.reason));
                 assert.deepEqual(data(await js.pop(to, { batch: 10 })), ['once']);
                 assert.deepEqual(await js.pop(from), []);
             });

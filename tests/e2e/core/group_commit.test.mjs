@@ -79,7 +79,7 @@ describe('group commit', () => {
   });
 
   const FAULTS = {
-    ack_rejected: (body, neighbour) => (body.requiredLeases = neighbour.requiredLeases),
+    rejected_ack: (body, neighbour) => (body.requiredLeases = neighbour.requiredLeases),
     kv_precondition: (body) => Object.assign(body.kv[0], { expect: 7, required: true }),
     bad_request: (body) => delete body.kv[0].forever,
     duplicate: (body) => (body.operations[1].transactionId = 'old'),

@@ -245,8 +245,8 @@ describe('a transaction with jobs', { concurrency: 4 }, () => {
         const queue = await make(jobIds(3)), next = unique(), batch = await c.queen.take(queue, jobIds(3), wide(3));
         const [first, second, third] = batch.messages, named = { requiredLeases: [batch.leaseId] };
         assert.ok((await transact([op(third, 'completed'), step(next, 'a')])).success);
-        assert.equal((await transact([op(third, 'completed'), step(next, 'b')])).reason, 'ack_rejected');
-        assert.equal((await transact([op(third, 'completed', { leaseId: undefined }), step(next, 'b')], named)).reason, 'ack_rejected');
+        assert.equal((await transact([op(third, 'completed'), step(next, 'b')])).reason, 'rejected_ack');
+        assert.equal((await transact([op(third, 'completed', { leaseId: undefined }), step(next, 'b')], named)).reason, 'rejected_ack');
         assert.ok((await transact([op(third, 'completed')])).success, 'acks alone may be repeated');
         assert.ok((await transact([op(first, 'completed', { leaseId: undefined }), step(next, 'c')], named)).success);
         assert.ok((await transact([step(next, 'd')], named)).success);
@@ -259,7 +259,7 @@ describe('a transaction with jobs', { concurrency: 4 }, () => {
     it('commits no step of a job whose queue is gone', async () => {
         const queue = await make(['x']), { messages } = await c.queen.take(queue, ['x']);
         await c.queen.delete(queue);
-        assert.equal((await transact([op(messages[0], 'completed'), step(unique(), 'a')])).reason, 'ack_rejected');
+        assert.equal((await transact([op(messages[0], 'completed'), step(unique(), 'a')])).reason, 'rejected_ack');
     });
 
     it('nacks with its pushes, or not at all', async () => {
@@ -311,7 +311,7 @@ describe('open jobs', { concurrency: 4 }, () => {
             const step = () => transact([{ type: 'push', items: [{ queue: `${queue}-out`, payload: 1 }] }], { requiredLeases: [leaseId] });
             assert.equal((await step()).success, true);
             assert.equal((await c.queen.request('DELETE', `/api/v1/${path}/${queue}`)).status, 200);
-            assert.equal((await step()).reason, 'ack_rejected');
+            assert.equal((await step()).reason, 'rejected_ack');
         });
     }
 

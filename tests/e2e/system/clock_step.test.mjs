@@ -68,9 +68,9 @@ describe('a step of the database\'s clock', () => {
         const batch = await queen.take(queue, ['a', 'b'], { partitions: 2, leaseSeconds: 600 });
         step(-20);
         assert.equal(await position(queue, 'a', batch), true);
-        assert.equal(await position(queue, 'a', batch), 'ack_rejected');
+        assert.equal(await position(queue, 'a', batch), 'rejected_ack');
         step(20);
-        assert.equal(await position(queue, 'a', batch), 'ack_rejected');
+        assert.equal(await position(queue, 'a', batch), 'rejected_ack');
         assert.equal(await position(queue, 'b', batch), true);
     });
 
@@ -81,7 +81,7 @@ describe('a step of the database\'s clock', () => {
         await queen.push(queue, ['b'], 'b');
         await (await queen.take(queue, ['b'])).complete();
         step(20);
-        assert.equal(await position(queue, 'b', batch), 'ack_rejected');
+        assert.equal(await position(queue, 'b', batch), 'rejected_ack');
     });
 
     it('does not let a partial ack hide that a seek took another partition of the lease', async () => {
@@ -97,7 +97,7 @@ describe('a step of the database\'s clock', () => {
         await batch.ack([['b1', 'completed']], { leaseId: undefined });
         const result = await position(queue, 'a', batch);
         step(20);
-        assert.equal(result, 'ack_rejected');
+        assert.equal(result, 'rejected_ack');
     });
 
     it('does not refuse a position on a cursor that moved before the pop', async () => {

@@ -21,6 +21,7 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
     async function patchFor(entries) {
         await unpatch?.();
         sides.current.endings = entries.flatMap(({ ends = [] }) => ends);
+        sides.current.rewordings = Object.assign({}, ...entries.map(({ rewords }) => rewords));
         unpatch = await sides.current.patch(entries.flatMap(({ patches = [] }) => patches));
     }
     before(async () => {
@@ -35,6 +36,7 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
         const current = await sides.current.startHost(startInstance, env);
         t.after(() => current.stop());
         current.endings = sides.current.endings;
+        current.rewordings = sides.current.rewordings;
         return { ...sides, current };
     }
 

@@ -57,7 +57,7 @@ describe('acks behind a nack in one transaction', { concurrency: 4 }, () => {
         it(`${letters} with ${JSON.stringify(options)} rolls back, and keeps the lease`, async () => {
             const { queue, batch } = await delivered(options), out = unique();
             const answer = await transact([...acksOf(batch, letters), resultIn(out)]);
-            assert.deepEqual([answer.success, answer.reason], [false, 'ack_rejected']);
+            assert.deepEqual([answer.success, answer.reason], [false, 'rejected_ack']);
             assert.match(answer.error, /delivered again.*stop at the first failure/);
             await c.queen.nothing(out);
             assert.equal(await deadIn(queue), '');

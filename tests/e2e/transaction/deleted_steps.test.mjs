@@ -55,9 +55,9 @@ describe('a step whose message is deleted', () => {
                 return results;
             };
             assert.deepEqual(await steps(), offsets.map(() => true));
-            assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
+            assert.deepEqual(await steps(), offsets.map(() => 'rejected_ack'));
             await deleteSettled(batch);
-            assert.deepEqual(await steps(), offsets.map(() => 'ack_rejected'));
+            assert.deepEqual(await steps(), offsets.map(() => 'rejected_ack'));
         });
     }
 
@@ -73,7 +73,7 @@ describe('a step whose message is deleted', () => {
             await new Batch(host.queen, batch.json).ack(marks);
             assert.equal(await step(batch, 'b', 2), true);
             await deleteSettled(batch);
-            assert.deepEqual([await step(batch, 'a', 0), await step(batch, 'x', 1)], ['ack_rejected', true]);
+            assert.deepEqual([await step(batch, 'a', 0), await step(batch, 'x', 1)], ['rejected_ack', true]);
         });
     }
 
@@ -82,7 +82,7 @@ describe('a step whose message is deleted', () => {
             const batch = await lease('abcd', { settled: 1 });
             assert.deepEqual([await step(batch, 'd', 4), await step(batch, 'c', 3)], [true, true]);
             await deleteSettled(batch);
-            assert.deepEqual([await step(batch, 'a', offset), await step(batch, 'a', offset)], [true, 'ack_rejected']);
+            assert.deepEqual([await step(batch, 'a', offset), await step(batch, 'a', offset)], [true, 'rejected_ack']);
         }
     });
 });

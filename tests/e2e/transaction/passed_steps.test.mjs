@@ -28,12 +28,12 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
     };
     const commitsOnce = async (batch, id) => {
         const results = await Promise.all([step(batch, id, c), step(batch, id, far), step(batch, id, c, true), step(batch, id, far, true)]);
-        assert.deepEqual(results.sort(), ['ack_rejected', 'ack_rejected', 'ack_rejected', true], `the steps of ${id}`);
+        assert.deepEqual(results.sort(), ['rejected_ack', 'rejected_ack', 'rejected_ack', true], `the steps of ${id}`);
     };
     const assertSteps = async (batch, passed) => {
         for (const { transactionId: id } of batch.messages) {
             if (passed.includes(id)) await commitsOnce(batch, id);
-            else assert.equal(await step(batch, id), 'ack_rejected', `the step of ${id}`);
+            else assert.equal(await step(batch, id), 'rejected_ack', `the step of ${id}`);
         }
         const { json } = await c.queen.pop(`${batch.json.queue}-out`, { wait: true });
         assert.equal(json.messages.map((m) => m.data).join(''), passed);
@@ -46,7 +46,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
             const batch = await lease('abc');
             await on(batch).ack([['b']]);
             await commitsOnce(batch, 'a');
-            assert.equal(await step(batch, 'b'), 'ack_rejected');
+            assert.equal(await step(batch, 'b'), 'rejected_ack');
             assert.equal(await step(batch, 'c'), true);
         });
 
@@ -56,8 +56,8 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
             const next = await lease('xy', batch.json.queue);
             await on(next).ack([['y']]);
             await (await lease('z', batch.json.queue)).complete();
-            assert.equal(await step(next, 'a'), 'ack_rejected');
-            assert.equal(await step(batch, 'x'), 'ack_rejected');
+            assert.equal(await step(next, 'a'), 'rejected_ack');
+            assert.equal(await step(batch, 'x'), 'rejected_ack');
             await assertSteps(batch, 'adf');
         });
 
@@ -67,7 +67,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
             await on(await c.queen.take(batch.json.queue, ['f'])).complete();
             await on(await lease('xyz', batch.json.queue)).complete();
             assert.equal(await passedRangeCount(c.instance, batch.json.queue), 0);
-            for (const id of 'abcdef') assert.equal(await step(batch, id), 'ack_rejected');
+            for (const id of 'abcdef') assert.equal(await step(batch, id), 'rejected_ack');
         });
     }
 
@@ -122,7 +122,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
             await purgePassedRanges(c.instance);
             return await passedRangeCount(c.instance, purged.json.queue) === 0;
         }, 'the purge');
-        assert.deepEqual([await step(kept, 'a'), await step(purged, 'a')], [true, 'ack_rejected']);
+        assert.deepEqual([await step(kept, 'a'), await step(purged, 'a')], [true, 'rejected_ack']);
     });
 
     it('is refused if its lease went to another consumer', async () => {
@@ -130,7 +130,7 @@ describe('a step after a plain ack', { concurrency: 4 }, () => {
         await expireLeases(c.instance, stalled.json.queue);
         const successor = await c.queen.take(stalled.json.queue, ['a', 'b'], { batch: 2 }, { waitMs: 20000 });
         await successor.ack([['b']]);
-        assert.equal(await step(stalled, 'a'), 'ack_rejected');
+        assert.equal(await step(stalled, 'a'), 'rejected_ack');
         await assertSteps(successor, 'a');
     });
 });

@@ -207,7 +207,7 @@ describe('transaction', () => {
                 for (const lease of ['0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90', 'x'.repeat(1000), 'nul\u0000']) {
                     const body = make(b, lease);
                     body.operations.unshift(pushOp(queue, 'p'));
-                    await refused(body, 'ack_rejected', `operation 1: ${ERROR_LEASE}`);
+                    await refused(body, 'rejected_ack', `operation 1: ${ERROR_LEASE}`);
                 }
                 await c.queen.nothing(queue);
                 await b.complete();
@@ -216,9 +216,9 @@ describe('transaction', () => {
             it(`an expired lease ${what} rolls back`, async () => {
                 const b = await batch(unique(), ['a'], { leaseSeconds: 1 });
                 await b.expired();
-                await refused(make(b, b.leaseId), 'ack_rejected', ERROR_LEASE);
+                await refused(make(b, b.leaseId), 'rejected_ack', ERROR_LEASE);
                 const again = await c.queen.take(b.json.queue, ['a']);
-                await refused(make(b, b.leaseId), 'ack_rejected', ERROR_LEASE);
+                await refused(make(b, b.leaseId), 'rejected_ack', ERROR_LEASE);
                 await committed(make(again, again.leaseId));
             });
 
@@ -227,14 +227,14 @@ describe('transaction', () => {
                 await b.ack([['a', 'failed']]);
                 const body = make(b, b.leaseId);
                 body.operations[0].transactionId = 'b';
-                await refused(body, 'ack_rejected', ERROR_LEASE);
+                await refused(body, 'rejected_ack', ERROR_LEASE);
                 await c.queen.take(b.json.queue, ['a', 'b'], { batch: 10 });
             });
         }
 
         it('two leases for one cursor: one of them is stale', async () => {
             const b = await batch(unique(), ['a', 'b']);
-            await refused({ operations: [ackOp(b.messages[0], { leaseId: b.leaseId }), ackOp(b.messages[1], { leaseId: 'other' })] }, 'ack_rejected', `operation 1: ${ERROR_LEASE}`);
+            await refused({ operations: [ackOp(b.messages[0], { leaseId: b.leaseId }), ackOp(b.messages[1], { leaseId: 'other' })] }, 'rejected_ack', `operation 1: ${ERROR_LEASE}`);
             await b.complete();
         });
 
@@ -242,34 +242,34 @@ describe('transaction', () => {
             const b = await batch(unique(), ['a']);
             const body = { operations: [ackOp(b.messages[0], { leaseId: b.leaseId })] };
             await committed(body);
-            await refused(body, 'ack_rejected', ERROR_LEASE);
+            await refused(body, 'rejected_ack', ERROR_LEASE);
         });
 
         it('what is at or below the cursor is tolerated only without a lease', async () => {
             const b = await batch(unique(), ['a', 'b', 'c']);
             await b.ack([['b', 'completed']]);
             const operations = [ackOp(b.messages[0]), ackOp(b.messages[1], { status: 'failed' })];
-            await refused({ operations, requiredLeases: [b.leaseId] }, 'ack_rejected', /back: operation 1: already committed/);
+            await refused({ operations, requiredLeases: [b.leaseId] }, 'rejected_ack', /back: operation 1: already committed/);
             const r = await committed({ operations });
             assert.deepEqual(r.map((x) => [x.success, x.dlq]), [[true, false], [true, false]]);
             await b.ack([['c', 'completed']]);
-            await refused({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] }, 'ack_rejected', ERROR_LEASE);
+            await refused({ operations: b.messages.map((m) => ackOp(m)), requiredLeases: [b.leaseId] }, 'rejected_ack', ERROR_LEASE);
         });
 
         it('a position above the leased batch rolls back', async () => {
             const queue = unique();
             await c.queen.push(queue, ['a', 'b', 'c']);
             const b = await c.queen.take(queue, ['a', 'b'], { batch: 2 });
-            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId }, { leaseId: b.leaseId })] }, 'ack_rejected', ERROR_UNRESOLVABLE);
-            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId })] }, 'ack_rejected', ERROR_UNRESOLVABLE);
+            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId }, { leaseId: b.leaseId })] }, 'rejected_ack', ERROR_UNRESOLVABLE);
+            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId })] }, 'rejected_ack', ERROR_UNRESOLVABLE);
             await b.complete();
         });
 
         it('acks that resolve nowhere roll back', async () => {
             const b = await batch(unique(), ['a']);
             for (const [transactionId, partitionId] of [['never', b.partitionId], [undefined, b.partitionId], ['a', '0198f2c1-9a7b-7d20-8e31-4c5d6e7f8a90'], ['a', 'no uuid'], ['a', undefined], ['a', null]])
-                await refused({ operations: [ackOp(b.messages[0]), { type: 'ack', transactionId, partitionId }] }, 'ack_rejected', /back: operation 1: unresolvable/);
-            await refused({ operations: [ackOp(b.messages[0], { consumerGroup: 'nobody' })] }, 'ack_rejected', /back: operation 0: unresolvable/);
+                await refused({ operations: [ackOp(b.messages[0]), { type: 'ack', transactionId, partitionId }] }, 'rejected_ack', /back: operation 1: unresolvable/);
+            await refused({ operations: [ackOp(b.messages[0], { consumerGroup: 'nobody' })] }, 'rejected_ack', /back: operation 0: unresolvable/);
             await b.complete();
         });
     });
@@ -328,7 +328,7 @@ describe('transaction', () => {
             const b = await batch(unique(), ['a', 'b']);
             await refused({ operations: [ackOp(b.messages[0], { status: 'dlq' }), pushOp(queue, 'dup')], requiredLeases: [b.leaseId] }, 'duplicate');
             const other = await batch(unique(), ['a']);
-            await refused({ operations: [ackOp(b.messages[0], { status: 'dlq' }), ackOp(other.messages[0], { transactionId: 'ghost' })], requiredLeases: [b.leaseId] }, 'ack_rejected');
+            await refused({ operations: [ackOp(b.messages[0], { status: 'dlq' }), ackOp(other.messages[0], { transactionId: 'ghost' })], requiredLeases: [b.leaseId] }, 'rejected_ack');
             assert.deepEqual((await c.queen.dlq({ queue: b.json.queue })).json.messages, []);
             await b.complete();
         });
@@ -358,7 +358,7 @@ describe('transaction', () => {
             await c.queen.push(taken, ['x']);
             await nothingOf('duplicate', (body) => body.operations.push(pushOp(taken, 'x')), 200, 'operation 2: duplicate');
         });
-        it('ack_rejected', () => nothingOf('ack_rejected', (body, { b }) => body.operations.push(ackOp({ transactionId: 'ghost', partitionId: b.partitionId })), 200, 'operation 2: unresolvable'));
+        it('rejected_ack', () => nothingOf('rejected_ack', (body, { b }) => body.operations.push(ackOp({ transactionId: 'ghost', partitionId: b.partitionId })), 200, 'operation 2: unresolvable'));
         it('kv_precondition, with the winner', async () => {
             const held = unique('held');
             await committed({ kv: [put(held, { by: 'other', n: 1.5 })] });

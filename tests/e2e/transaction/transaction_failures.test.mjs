@@ -87,7 +87,7 @@ describe('transactions over connections that break', () => {
         body.operations.push(ackOp({ transactionId: 'ghost', partitionId: body.operations[1].partitionId }));
         far.relay.cut('transaction', 'after');
         const answer = await far.queen.post('/api/v1/transaction', body);
-        assert.deepEqual([answer.status, answer.json.success, answer.json.reason], [200, false, 'ack_rejected'], answer.text);
+        assert.deepEqual([answer.status, answer.json.success, answer.json.reason], [200, false, 'rejected_ack'], answer.text);
         assert.deepEqual((await times()).slice(0, 3), [0, 0, 0]);
     });
 

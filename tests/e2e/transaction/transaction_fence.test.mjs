@@ -41,11 +41,11 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         it(`${what}: a stalled consumer is rolled back`, async () => {
             const stalled = await lease(['a'], { leaseSeconds: 1 });
             await stalled.expired();
-            assert.equal(await run(stalled), 'ack_rejected');
+            assert.equal(await run(stalled), 'rejected_ack');
             const successor = await c.queen.take(stalled.json.queue, ['a'], {}, { waitMs: 20000 });
-            assert.equal(await run(stalled), 'ack_rejected');
+            assert.equal(await run(stalled), 'rejected_ack');
             assert.equal(await run(successor, far), true);
-            for (const host of [c, far]) assert.equal(await run(stalled, host), 'ack_rejected');
+            for (const host of [c, far]) assert.equal(await run(stalled, host), 'rejected_ack');
             await assertSteps(stalled, 1);
         });
 
@@ -56,7 +56,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
                 for (const id of ids) await c.queen.push(queue, [id]);
                 const batch = await c.queen.take(queue, [...new Set(ids)]);
                 const results = await Promise.all([c, far, c, far].map((host) => run(batch, host)));
-                assert.deepEqual(results.sort(), ['ack_rejected', 'ack_rejected', 'ack_rejected', true]);
+                assert.deepEqual(results.sort(), ['rejected_ack', 'rejected_ack', 'rejected_ack', true]);
                 await assertSteps(batch, 1);
             });
         }
@@ -67,9 +67,9 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
             const batch = await c.queen.take(queue, ['a', 'b'], { partitions: 2 });
             const [a, b] = batch.messages;
             assert.equal(await run(batch), true);
-            assert.equal(await run(batch), 'ack_rejected');
+            assert.equal(await run(batch), 'rejected_ack');
             const again = parts(batch, a);
-            assert.equal(await step(batch, { ...again, operations: [...again.operations ?? [], ackOf(b)] }), 'ack_rejected');
+            assert.equal(await step(batch, { ...again, operations: [...again.operations ?? [], ackOf(b)] }), 'rejected_ack');
             assert.equal(await run(batch, c, b), true);
             await assertSteps(batch, 2);
         });
@@ -78,17 +78,17 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
     it('a whole batch is rolled back when another host has settled a part', async () => {
         const batch = await lease(['a', 'b']);
         await new Batch(far.queen, batch.json).ack([['a']]);
-        assert.equal(await step(batch, { operations: batch.messages.map(ackOf) }), 'ack_rejected');
+        assert.equal(await step(batch, { operations: batch.messages.map(ackOf) }), 'rejected_ack');
     });
 
     for (const what of ['an ack', 'an ack with its own leaseId']) {
         it(`${what}: steps in any order commit once each`, async () => {
             const batch = await lease([...'abcdef']);
             const run = (i, host) => step(batch, settle[what](batch, batch.messages[i]), host);
-            const twice = async (i) => assert.deepEqual((await Promise.all([run(i, c), run(i, far)])).sort(), ['ack_rejected', true]);
+            const twice = async (i) => assert.deepEqual((await Promise.all([run(i, c), run(i, far)])).sort(), ['rejected_ack', true]);
             for (const i of [2, 0, 5]) await twice(i);
             const next = await lease(['g'], {}, batch.json.queue);
-            assert.equal(await step(next, { operations: [ackOf(batch.messages[1])] }), 'ack_rejected');
+            assert.equal(await step(next, { operations: [ackOf(batch.messages[1])] }), 'rejected_ack');
             await next.complete();
             await Promise.all([1, 3, 4].map(twice));
             await assertSteps(batch, 6);
@@ -99,7 +99,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         const namespace = unique();
         for (const task of 'xy') await c.queen.push(`${namespace}.${task}`, ['a']);
         const batch = new Batch(c.queen, { ...(await c.queen.popDiscover({ namespace, partitions: 2 })).json, queue: `${namespace}.x` });
-        for (const expected of [true, 'ack_rejected']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
+        for (const expected of [true, 'rejected_ack']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
     });
 
     it('a position commits once under a lease that spans namespaces', async () => {
@@ -108,7 +108,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         const { json } = await c.queen.popDiscover({ task, partitions: 2 });
         assert.equal(json.messages.length, 2);
         const batch = new Batch(c.queen, { ...json, queue: `x${task}.${task}` });
-        for (const expected of [true, 'ack_rejected']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
+        for (const expected of [true, 'rejected_ack']) assert.equal(await step(batch, settle['a position'](batch, batch.messages[0])), expected);
     });
 
     it('a step without a lease is rolled back if its ack may be a repeat and leaves the batch open', async () => {
@@ -116,7 +116,7 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         await c.queen.configure(queue, { dedupWindowSeconds: 0 });
         await (await lease(['a'], {}, queue)).complete();
         const batch = await lease(['x', 'a'], {}, queue);
-        assert.equal(await step(batch, { operations: [ackOf(batch.messages[1])], requiredLeases: [] }), 'ack_rejected');
+        assert.equal(await step(batch, { operations: [ackOf(batch.messages[1])], requiredLeases: [] }), 'rejected_ack');
     });
 
     it('a plain ack of a whole batch reports the part that another host has settled', async () => {
@@ -139,9 +139,9 @@ describe('the lease of a transaction', { concurrency: 4 }, () => {
         const all = () => Promise.all([c, far].flatMap((host) => [step(batch, {}, host), step(batch, { kv: [] }, host), step(batch, { positions }, host)]));
         assert.deepEqual(await all(), Array(6).fill(true));
         const headers = { 'x-queen-tenant': '11111111-1111-4111-8111-111111111111' };
-        assert.equal(await step(batch, {}, far, { headers }), 'ack_rejected');
+        assert.equal(await step(batch, {}, far, { headers }), 'rejected_ack');
         await expireLeases(c.instance, batch.json.queue);
-        assert.deepEqual(await all(), Array(6).fill('ack_rejected'));
+        assert.deepEqual(await all(), Array(6).fill('rejected_ack'));
     });
 
     it('lets a step name a message of an autoAck pop, alone or beside a leased one', async () => {

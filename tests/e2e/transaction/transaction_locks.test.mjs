@@ -105,7 +105,7 @@ describe('lock order', () => {
                 const answer = await c.queen.post('/api/v1/transaction', { operations, requiredLeases, kv, timers });
                 ok(answer, 200);
                 if (answer.json.success) committed++;
-                else assert.equal(answer.json.reason, 'ack_rejected', answer.text); // a lease that is gone meanwhile
+                else assert.equal(answer.json.reason, 'rejected_ack', answer.text); // a lease that is gone meanwhile
                 count(answer.json.success ? 'committed' : 'rolled back');
             },
             async kv(r) {

@@ -6,6 +6,7 @@
  * @property {import('./client.mjs').Step[]} example a program that differs in this way at its last step
  * @property {Record<string, string>} [env] settings with which the current build answers as the release did
  * @property {import('./side.mjs').Patch[]} [patches] take this one change out of the current build's SQL
+ * @property {Record<string, string>} [rewords] today's text for strings in the release's answers
  * @property {(exchange: import('./lockstep.mjs').Exchange) => boolean} [ends] whether the program must end at this step
  */
 
@@ -57,6 +58,11 @@ export const ADMITTED = [
             { do: 'pop', queue: 'q', consumerGroup: 'g' },
         ],
         patches: [['dlq_retry_step_v1', /or not queen.dlq_group_will_get_v1/, 'or true or queen.dlq_group_will_get_v1']],
+    },
+    {
+        changelog: '`ack_rejected` is now `rejected_ack`',
+        example: [...DEAD_IN_G, { do: 'transaction', acks: [{ queue: 'q', id: 'a' }], consumerGroup: 'g', items: [{ queue: 'r', id: 'b' }] }],
+        rewords: { ack_rejected: 'rejected_ack' },
     },
     {
         changelog: 'Remove `enforce`',

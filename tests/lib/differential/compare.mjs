@@ -32,6 +32,18 @@ function valuesAgree(key, released, current) {
 }
 
 /**
+ * An answer of the release, with today's words in place of whole strings.
+ * @param {unknown} answer @param {Record<string, string>} rewordings
+ * @returns {unknown}
+ */
+export function reworded(answer, rewordings) {
+    if (typeof answer === 'string') return Object.hasOwn(rewordings, answer) ? rewordings[answer] : answer;
+    if (Array.isArray(answer)) return answer.map((value) => reworded(value, rewordings));
+    if (!isObject(answer)) return answer;
+    return Object.fromEntries(Object.entries(answer).map(([key, value]) => [key, reworded(value, rewordings)]));
+}
+
+/**
  * Every place where the current answer lacks or changes something. Its new fields do not count.
  * @param {unknown} released @param {unknown} current @param {string[]} keys the path to both
  * @returns {Mismatch[]}

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { quiet } from '../quiet.mjs';
 import { Client } from './client.mjs';
-import { choseOtherPartitions, mismatches } from './compare.mjs';
+import { choseOtherPartitions, mismatches, reworded } from './compare.mjs';
 import { finish } from './ending.mjs';
 
 /**
@@ -43,7 +43,7 @@ class Run {
         if (this.calmly) await quiet(...new Set(this.clients.flatMap(({ side }) => [side.instance, side.database])));
         const exchange = { step, released, current, received: this.clients[0].received };
         this.history.push(exchange);
-        const found = mismatches(released, current);
+        const found = mismatches(reworded(released, this.clients[1].side.rewordings), current);
         return found.length > 0 ? { ...exchange, mismatches: found } : undefined;
     }
 

@@ -20,6 +20,8 @@ const MOST_ATTEMPTS = 10;
 export class Side {
     /** The `ends` of the admitted differences. @type {((exchange: import('./lockstep.mjs').Exchange) => boolean)[]} */
     endings = [];
+    /** The `rewords` of the admitted differences. @type {Record<string, string>} */
+    rewordings = {};
 
     /** @param {Instance} instance @param {Instance} database the instance that runs its PostgreSQL */
     constructor(instance, database = instance) {

@@ -26,7 +26,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
         undo();
         if (refusal === COMES_AGAIN) results.find(({ redelivers }) => redelivers).cursor.isolateBatch();
         queue.saw(`transaction: ${refusal}`);
-        return 'ack_rejected';
+        return 'rejected_ack';
     }
     if (raced) throw new Unspecified('the order of concurrent pops, or the end of a pause');
     queue.push(pushes);

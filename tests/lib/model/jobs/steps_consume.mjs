@@ -167,7 +167,7 @@ async function sendTransaction(t, delivery, marks, commits) {
     const acks = ackItems({ ...delivery, lease: required ? null : delivery.lease }, marks).map((item) => ({ type: 'ack', ...item }));
     const { success, reason } = await t.call('POST', '/transaction',
         { operations: [...acks, { type: 'push', ...pushItem(t, step) }], requiredLeases: required ? [delivery.lease.id] : [] });
-    t.expect(`transaction ${ackText(delivery, marks)}${required ? ' required' : ''}, push ${step.id}`, success ? 'committed' : reason, commits ? 'committed' : 'ack_rejected');
+    t.expect(`transaction ${ackText(delivery, marks)}${required ? ' required' : ''}, push ${step.id}`, success ? 'committed' : reason, commits ? 'committed' : 'rejected_ack');
     if (commits) t.model.push([step]);
     t.model.saw(`transaction ${marks.length > 0 ? 'with' : 'without'} acks: ${commits ? 'committed' : 'rejected'}`);
 }
