@@ -387,7 +387,7 @@ tags:
       - `check` compares a key with `expect` (0 = absent) and changes nothing. When it holds, other writers of the key wait until the call or transaction commits.
       - One call may write a key once and read it any number of times. Reads of many keys see the call's writes.
       - `expect: null` is refused, so that a missing version cannot become an unconditional write.
-      - `incr` handles numbers of up to 4,000 characters with a three-digit exponent. Anything else fails with `type`.
+      - `incr` handles numbers of up to 4,000 characters with a three-digit exponent. Anything else fails with `type`. A refused `incr` answers with the stored number, or else 0.
       - Deletes and timer cancels still work while `/api/v1/system/kv-timers` has the feature switched off.
 
       ## Conditional writes
@@ -7526,6 +7526,7 @@ components:
         completed: {type: integer}
         failed: {type: [number, 'null']}
         deadLetter: {type: integer}
+        unread: {type: integer, description: 'Only in the totals of a queue. It equals pending while no group or reader has subscribed, and is 0 otherwise.'}
     Backlog:
       type: object
       properties:
@@ -7644,6 +7645,7 @@ components:
         from: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its sources, if it has any.'}
         partitionBy: {type: string}
         readers: {type: array, items: {$ref: '#/components/schemas/QueueRouteLink'}, description: 'Its readers, if it has any that the token may see.'}
+        holders: {type: array, maxItems: 0, items: {}, description: 'Present with readers. Always empty, because a link is a copy.'}
     ListedRoute:
       type: [object, 'null']
       description: Null unless the queue reads others, or is read by one that the token may see.

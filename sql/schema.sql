@@ -1521,6 +1521,12 @@ create table queen.log_failures (
     is_replay boolean not null default false
 );
 
+-- The messages that conflating pops have passed over since the last roll-up of the queue metrics.
+create table queen.log_conflations (
+    queue_id uuid not null,
+    messages bigint not null
+);
+
 -- The minutes in which the queues were measured. The roll-up deletes rows after 70 minutes.
 create table queen.backlog_minutes (
     minute timestamptz not null,

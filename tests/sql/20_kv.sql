@@ -70,7 +70,7 @@ select is(pg_temp.one(pg_temp.op('incr', 'i', '{"delta":0.5,"forever":true}')) -
 select is(pg_temp.one(pg_temp.op('incr', 'i', '{"delta":1,"max":5,"forever":true}')) ->> 'reason', 'limit', 'max');
 select is(pg_temp.one(pg_temp.op('incr', 'i', '{"delta":1,"max":5,"forever":true}')) ->> 'value', '12345678901234567891', 'the current value');
 select is(pg_temp.one(pg_temp.op('incr', 'j', '{"delta":1,"min":2,"forever":true}')) - 'op',
-          '{"applied":false,"key":"j","value":null,"version":0,"reason":"limit"}', 'min on creation tests delta');
+          '{"applied":false,"key":"j","value":0,"version":0,"reason":"limit"}', 'min on creation tests delta');
 select is(pg_temp.one(pg_temp.op('incr', 'j', '{"delta":2,"min":2,"max":2,"forever":true}')) -> 'applied', 'true', 'limits are inclusive');
 select is(pg_temp.one(pg_temp.op('incr', 'new', '{"delta":1,"forever":true}')) -> 'applied', 'true', 'a stored number counts on');
 select is(pg_temp.one(pg_temp.op('put', 's', '{"forever":true}'), '"5"') -> 'applied', 'true', 'a string');

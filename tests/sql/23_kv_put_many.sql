@@ -20,7 +20,7 @@ begin
     v_results := case when p_together then queen.kv_apply_v1(v_ops, c_values, null, false)
                       else array(select (queen.kv_apply_v1(jsonb_build_array(v_ops -> i - 1), c_values[i : i], null, false))[1]
                                  from generate_series(1, 4) as i) end;
-    return string_agg((replace(v_results[i], ':' || k.version || '}', ':V}'), k.version > v_before, k.value, k.expires_at,
+    return string_agg((regexp_replace(v_results[i], '"version":' || k.version || '(?=[,}])', '"version":V'), k.version > v_before, k.value, k.expires_at,
                        k.created_at, k.updated_at)::text, ' ' order by i)
     from generate_series(1, 4) as i join queen.kv k on k.namespace = p_ns and k.key = v_ops -> i - 1 ->> 'key';
 end $$;

@@ -4,7 +4,7 @@
 --             p_limit, p_offset  of its partitions, by name; the totals are over all
 -- Returns:    the answer of GET /api/v1/resources/queues/:queue (contract 2, section 1), as text; NULL = no
 --             such queue
--- Tables:     queues, queue_usage, those of queue_load_v1, queue_retained_v1 and queue_route_json_v1 (read)
+-- Tables:     queues, queue_usage, those of queue_load_v1, queue_is_subscribed_v1, queue_retained_v1 and queue_route_json_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_get_v1(p_queue text, p_limit int, p_offset int)
 returns text
@@ -16,7 +16,10 @@ as $$
         'createdAt', queen.time_text_v1(q.created_at)::json,
         'options', queen.queue_options_json_v1(q),
         'partitions', coalesce(l.partitions, '[]'),
-        'totals', queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead),
+        'totals', queen.json_extend_v1(
+            queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead),
+            (select json_build_object('unread', case when s.subscribed then 0 else coalesce(t.pending, 0) end)
+             from queen.queue_is_subscribed_v1(q.id) as s)),
         'retainedBytes', (select r.bytes from queen.queue_retained_v1(q.id) as r),
         'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(t.total, 0))),
         (select json_build_object('cleanup', c) from queen.queue_cleanup_json_v1(q, t.partitions) as c where c is not null)),

@@ -42,7 +42,8 @@ begin
         from (
             values ('from', v_from),
                    ('partitionBy', to_json(p_queue.reads_partition_by)),
-                   ('readers', v_readers)
+                   ('readers', v_readers),
+                   ('holders', case when v_readers is not null then json '[]' end)
         ) as member (name, value)
         where member.value is not null
         having count(*) > 0

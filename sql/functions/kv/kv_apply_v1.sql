@@ -44,7 +44,7 @@ begin
        and not p_ops @? '$[*] ? (@.op != "put" || exists(@.expect) || exists(@.ifMatch) || exists(@.ifNoneMatch))' then
         perform queen.kv_versions_keep_up_v1();
         begin
-            return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix);
+            return queen.kv_put_many_v1(p_ops, p_values, v_now, c_prefix, p_in_transaction);
         exception when sqlstate 'QK001' then
             null; -- the loop below waits for each key
         end;
@@ -100,7 +100,9 @@ begin
                 || ',"key":' || to_json(v_op ->> 'key')::text
                 || case when v_write.applied and v_op ->> 'op' = 'check' then ''
                         else ',"value":' || coalesce(v_write.value, 'null') end
-                || ',"version":' || v_write.version || coalesce(',"reason":"' || v_write.reason || '"', '') || '}';
+                || ',"version":' || v_write.version
+                || coalesce(',"reason":"' || v_write.reason || '"', queen.kv_expiry_text_v1(v_op, v_now, p_in_transaction))
+                || '}';
         end if;
     end loop;
     return v_results;

@@ -1,6 +1,7 @@
 -- kv_put_many_v1: many unconditional puts in one statement, with the effect of kv_write_v1 on each.
 --
 -- Parameters: p_ops, p_values, p_now  as of kv_apply_v1, checked by kv_check_v1
+--             p_in_transaction        as of kv_apply_v1
 --             p_prefix                the tenant's prefix of namespaces
 -- Returns:    as kv_apply_v1
 -- Raises:     QK001 if a key changed its generation meanwhile, and so got a second row. The caller
@@ -11,7 +12,8 @@
 -- Tables:     kv (insert, update)
 -- Locks, in order: the keys, ascending by (namespace, key) bytes
 create or replace function queen.kv_put_many_v1(
-    p_ops jsonb, p_values text[], p_now timestamptz, p_prefix text
+    p_ops jsonb, p_values text[], p_now timestamptz, p_prefix text,
+    p_in_transaction boolean default false
 )
 returns text[]
 language plpgsql
@@ -89,7 +91,7 @@ begin
             || p_values[e.ord] || ',"version":'
             || v_versions[row_number()
                 over (order by (e.op ->> 'ns') collate "C", (e.op ->> 'key') collate "C")]::text
-            || '}'
+            || queen.kv_expiry_text_v1(e.op, p_now, p_in_transaction) || '}'
         from jsonb_array_elements(p_ops) with ordinality as e (op, ord)
         order by e.ord
     );

@@ -4,7 +4,8 @@
 --             p_value  the JSON to store (put, putIfAbsent)
 --             p_now    the call's instant: expiry is judged by it
 -- Returns:    applied; value and version of the key: what was written or deleted, else what is there
---             (NULL and 0 for nothing); reason when not applied: exists, absent, version, limit, type, or
+--             (NULL and 0 for nothing; a refused incr without a number to add to has the value 0);
+--             reason when not applied: exists, absent, version, limit, type, or
 --             header if ifMatch or ifNoneMatch does not hold
 -- Algorithm:  lock the row, decide, write. A missing row is inserted; whoever finds that another one
 --             was faster decides again. A version is taken while the key is held, so that versions of a
@@ -90,6 +91,9 @@ begin
         if not applied or v_name in ('delete', 'check') then
             perform queen.await_standby_v1();
             value := case when v_live then v_row.value end;
+            if reason = 'type' or reason = 'limit' and not v_live then
+                value := '0';
+            end if;
             version := case when v_live then v_row.version else 0 end;
             if not (applied and v_live and v_name = 'delete') then
                 return;

@@ -4,6 +4,8 @@
 --             p_adoptable   they get no message yet, so configure may treat them as new (schedule_queue_adopt_v1)
 --             p_partitions  aligned with p_names. A write to the job partition gives its queue the profile jobs.
 -- Returns:    nothing
+-- Algorithm:  a name without a dot is its own namespace, as in Queen MQ. That is not the label's
+--             default, or a replacement of a stored queue's options would put it into a namespace.
 -- Tables:     queues (insert, update), queue_changes (insert)
 -- Locks, in order: the inserted queues rows, ascending by name.
 create or replace function queen.log_queue_create_v1(p_names text[], p_adoptable boolean default false,
@@ -19,7 +21,9 @@ begin
     with created as (
         insert into queen.queues (id, name, namespace, task, made_by_schedule, unconfigured)
         select queen.uuid_v7_v1(), n.name,
-               queen.queue_default_label_v1(n.name, 'namespace'), queen.queue_default_label_v1(n.name, 'task'),
+               case when position('.' in n.name) = 0 then queen.name_plain_v1(n.name)
+                    else queen.queue_default_label_v1(n.name, 'namespace') end,
+               queen.queue_default_label_v1(n.name, 'task'),
                nullif(p_adoptable, false), true
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''

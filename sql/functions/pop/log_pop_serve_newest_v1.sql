@@ -8,7 +8,7 @@
 --             with autoAck, the commit) spans everything from committed + 1 up to it; a delivery from the
 --             same start is the next attempt, also when a newer message has come. A due replay goes first (job_retries_serve_v2).
 -- Raises:     QE001, see log_auto_ack_check_v1
--- Tables:     queues, log_partitions, log_segments (read), log_consumers (update)
+-- Tables:     queues, log_partitions, log_segments (read), log_consumers (update), log_conflations (insert)
 -- Locks:      the caller holds the log_consumers rows.
 create or replace function queen.log_pop_serve_newest_v1(p_claims int[], p_partition_ids uuid[],
                                                          p_groups text[], p_lease_seconds int[],
@@ -41,7 +41,7 @@ begin
     end if;
     return query
     with newest as (
-        select u.claim, u.rank, q.name as queue, p.id, p.name, c.consumer_group, c.committed,
+        select u.claim, u.rank, q.name as queue, p.queue_id, p.id, p.name, c.consumer_group, c.committed,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]) as lease_seconds,
                greatest(c.committed + 1, h.base_offset) as wanted,
@@ -80,6 +80,12 @@ begin
             generation = greatest(c.generation, c.total_consumed / 32)
         from served s, queen.log_cursor_row_v1(s.id, s.consumer_group) as r
         where c.ctid = r.place and s.answer <= c_most
+    ), counted as (
+        insert into queen.log_conflations
+        select s.queue_id, sum(s.end_offset - s.wanted)
+        from served s
+        where s.answer <= c_most and s.attempt = 1 and s.end_offset > s.wanted
+        group by s.queue_id
     )
     select s.claim, s.rank, s.queue, s.id, s.name, s.end_offset, s.lease_seconds,
            case when s.auto_ack then 1 else s.attempt end,

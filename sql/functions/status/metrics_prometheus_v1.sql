@@ -45,6 +45,7 @@ as $$
         ('queen_reader_duplicate_messages_total', 'counter', 'Matches of the source that the reading queue dropped as duplicates.'),
         ('queen_reader_omitted_series', 'gauge', 'Pairs of a reading queue and a source with counts that exceed the limit of 1,000.'),
         ('queen_queue_no_consumer_seconds', 'gauge', 'Present while messages are ready in a queue that has no consumer: how long the oldest has been.'),
+        ('queen_queue_conflated_per_minute', 'gauge', 'Messages that conflating pops passed over between the last two measurements, without redeliveries.'),
         ('queen_queue_retained_bytes', 'gauge', 'Compressed bytes of the stored messages, of the 1,000 largest queues. An estimate unless the queue has retentionBytes.'),
         ('queen_queue_paused', 'gauge', 'Present, as 1, while the queue is paused.'),
         ('queen_group_paused', 'gauge', 'Present, as 1, while the group or its queue is paused.'),
@@ -130,7 +131,8 @@ as $$
         where s.topic = 'queue_lag'
         union all
         select v.family, '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
-        from (values ('no_consumer', 'queen_queue_no_consumer_seconds'), ('bytes', 'queen_queue_retained_bytes')) as v (topic, family)
+        from (values ('no_consumer', 'queen_queue_no_consumer_seconds'), ('bytes', 'queen_queue_retained_bytes'),
+                     ('conflated', 'queen_queue_conflated_per_minute')) as v (topic, family)
         join queen.stats s on s.topic = v.topic
         cross join lateral jsonb_each_text(s.value) as e
         join queen.queues q on q.id = e.key::uuid

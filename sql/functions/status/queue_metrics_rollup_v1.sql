@@ -14,7 +14,7 @@
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
 --             group_lag_add_v1, group_history_purge_v1, workers_purge_v1, lease_holders_trim_v1,
---             message_counts_purge_v1 and queue_sizes_trim_v1
+--             message_counts_purge_v1, metrics_conflated_v1 and queue_sizes_trim_v1
 -- Locks:      advisory (try), those of queue_sizes_trim_v1
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -154,6 +154,7 @@ begin
     perform queen.group_lag_add_v1(v_backlog -> 'series', c_series);
     insert into queen.stats (topic, value, measured_at)
     values ('backlog', v_backlog, v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
+           ('conflated', queen.metrics_conflated_v1(v_last, c_series), v_now),
            ('bytes', (select coalesce(jsonb_object_agg(largest.id, largest.bytes), '{}')
                       from (select q.id, r.bytes from queen.queues q, queen.queue_retained_v1(q.id) as r
                             where r.bytes > 0 order by r.bytes desc, q.id limit c_series) as largest), v_now),

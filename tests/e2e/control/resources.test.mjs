@@ -56,7 +56,7 @@ describe('resources', { concurrency: 4 }, () => {
         assert.deepEqual(Object.keys(p1.stats), STATS);
         assert.deepEqual(p1.stats, { total: 1, pending: 1, processing: 0, completed: 0, failed: null, deadLetter: 0 });
         assert.deepEqual(p2.stats, { total: 3, pending: 1, processing: 0, completed: 1, failed: null, deadLetter: 1 });
-        assert.deepEqual(json.totals, { total: 4, pending: 2, processing: 0, completed: 1, failed: null, deadLetter: 1 });
+        assert.deepEqual(json.totals, { total: 4, pending: 2, processing: 0, completed: 1, failed: null, deadLetter: 1, unread: 0 });
         assert.match(p2.oldestMessage, TIME);
         assert.match(p2.newestMessage, TIME);
         assert.deepEqual((await get(path(queue, '?limit=1&offset=1'))).partitions.map((p) => p.name), ['p2']);

@@ -107,10 +107,10 @@ describe('POST /api/v1/kv', () => {
         await check({ op: 'put', key: 'no', value: 1, forever: true, expect: 7 }, 'absent', null, 0);
         await check({ op: 'delete', key: 'k', expect: put.version + 1 }, 'version', 'v', put.version);
         await check({ op: 'delete', key: 'k', expect: 0 }, 'exists', 'v', put.version);
-        await check({ op: 'incr', key: 'k', delta: 1, forever: true }, 'type', 'v', put.version);
+        await check({ op: 'incr', key: 'k', delta: 1, forever: true }, 'type', 0, put.version);
         const [n] = await run([{ op: 'incr', ns, key: 'n', delta: 3, forever: true }]);
         await check({ op: 'incr', key: 'n', delta: 1, max: 3, forever: true }, 'limit', 3, n.version);
-        await check({ op: 'incr', key: 'm', delta: 1, min: 2, forever: true }, 'limit', null, 0);
+        await check({ op: 'incr', key: 'm', delta: 1, min: 2, forever: true }, 'limit', 0, 0);
         const [next] = await run([{ op: 'put', ns, key: 'k', value: 'w', forever: true, expect: put.version }]);
         assert.ok(next.applied && next.version > n.version, 'versions grow over the whole store');
         const [again] = await run([{ op: 'delete', ns, key: 'k', expect: next.version }]);
@@ -327,4 +327,19 @@ describe('a lost connection', () => {
         await quiet(c.instance);
         assert.equal((await run([{ op: 'get', ns, key: 'k' }]))[0].value, 1);
     });
+});
+
+it('a put with ttlSeconds answers with its expiry, but not in a transaction', async () => {
+    const ns = space(), put = (key, more) => ({ op: 'put', ns, key, value: 1, ttlSeconds: 600, ...more });
+    const forever = { ttlSeconds: undefined, forever: true };
+    for (const operations of [[put('a')], [put('b', { op: 'putIfAbsent' })], [put('c'), put('d', forever)], [put('e', forever)]]) {
+        const stated = (await run(operations)).map(({ expiresAt }) => expiresAt);
+        const stored = await run(operations.map(({ key }) => ({ op: 'get', ns, key })));
+        assert.deepEqual(stated, stored.map(({ expiresAt }) => expiresAt ?? undefined));
+    }
+    assert.equal((await run([put('a', { op: 'putIfAbsent' })]))[0].expiresAt, undefined);
+    for (const kv of [[put('f')], [put('g'), put('h')]]) {
+        const { json, text } = await c.queen.post('/api/v1/transaction', { kv });
+        assert.ok(json.success && !text.includes('expiresAt'), text);
+    }
 });

@@ -41,7 +41,9 @@ class Model {
         const row = (r) => ({ key: r.key, value: r.value, version: r.version });
         if (op.op === 'get') return result.found ? { found: true, ...row(result) } : { found: false };
         if (result.rows) return { ...result, op: undefined, rows: result.rows.map(row) };
-        return { ...result, op: undefined };
+        const { expiresAt, ...known } = result;
+        assert.equal(expiresAt !== undefined, result.applied && op.op.startsWith('put') && op.ttlSeconds > 0);
+        return { ...known, op: undefined };
     }
 
     expected(op, result, now) {
@@ -76,7 +78,8 @@ class Model {
         const sum = (entry?.value ?? 0) + op.delta;
         const lost = (reason) => {
             this.seen.add(reason);
-            return { op: undefined, applied: false, key: op.key, value: entry ? entry.value : null, version: entry ? entry.version : 0, reason };
+            const value = op.op === 'incr' && typeof entry?.value !== 'number' ? 0 : entry?.value ?? null;
+            return { op: undefined, applied: false, key: op.key, value, version: entry ? entry.version : 0, reason };
         };
         if (expect === 0 && entry) return lost('exists');
         if (expect > 0 && !entry) return lost('absent');

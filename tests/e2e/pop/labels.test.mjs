@@ -111,3 +111,24 @@ describe('a long poll by labels whose host was not told of a new label', () => {
         }), ['second']);
     });
 });
+
+describe('a queue without a dot in its name', () => {
+    const c = useQueen();
+
+    it('is in the namespace of that name if a push or a pop has created it', async () => {
+        const [pushed, popped] = [unique(), unique()];
+        await c.queen.pop(popped);
+        for (const queue of [pushed, popped]) {
+            await c.queen.push(queue, ['a']);
+            assert.deepEqual(idsOf((await c.queen.popDiscover({ namespace: queue })).json), ['a']);
+        }
+    });
+
+    it('gets no namespace from a configure, nor from a later push or replacement', async () => {
+        const queue = unique();
+        await c.queen.configure(queue);
+        await c.queen.push(queue, ['a']);
+        assert.equal((await c.queen.post('/api/v1/configure', { queue, mode: 'replace', options: {} })).json.namespace, '');
+        assert.equal((await c.queen.popDiscover({ namespace: queue })).status, 204);
+    });
+});

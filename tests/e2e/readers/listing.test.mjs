@@ -28,6 +28,15 @@ describe('a row of the queue list', { concurrency: 4 }, () => {
         assert.deepEqual((await rowOf(judged)).route, { from: [], partitionBy: 'same', catchingUp: false, readers, holders: [] });
     });
 
+    it('has no holders, like the page, which counts as unread what neither a group nor a reader will get', async () => {
+        const source = await newQueue(c.queen, { paused: true });
+        await pushEvents(c.queen, source, [['a'], ['b']]);
+        assert.equal((await pageOf(source)).totals.unread, 2);
+        await newQueue(c.queen, { from: source, start: 'all' });
+        const { totals, route } = await pageOf(source);
+        assert.deepEqual([totals.pending, totals.unread, route.holders], [2, 0, []]);
+    });
+
     it('says whether a reader is catching up', async () => {
         const source = await newQueue(c.queen, { paused: true }), reader = unique();
         await pushEvents(c.queen, source, [['a']]);

@@ -76,8 +76,9 @@ describe('the reports on reading queues', () => {
             const [{ oldestUnconsumedAt }] = (await page(first)).route.readers;
             assert.match(oldestUnconsumedAt, TIME);
             const paused = { ...UP_TO_DATE, where: 'data.b = 2', oldestUnconsumedAt, lag: 2, obstacle: 'group_paused' };
-            assert.deepEqual((await page(first)).route, { readers: [{ queue: middle, ...paused }] });
+            assert.deepEqual((await page(first)).route, { readers: [{ queue: middle, ...paused }], holders: [] });
             assert.deepEqual((await page(middle)).route, {
+                holders: [],
                 from: [{ queue: second, where: 'data.a = 1', ...UP_TO_DATE }, { queue: first, ...paused }],
                 partitionBy: 'same',
                 readers: [{ queue: last, where: null, ...UP_TO_DATE }],

@@ -65,6 +65,16 @@ export const ADMITTED = [
         rewords: { ack_rejected: 'rejected_ack' },
     },
     {
+        changelog: 'A refused `incr` answers with the `value` 0',
+        example: [{ do: 'kv', operations: [{ op: 'incr', ns: 'n', key: 'k', delta: 1, min: 2, forever: true }] }],
+        patches: [['kv_write_v1', /value := '0';/, 'null;']],
+    },
+    {
+        changelog: 'is in the namespace of that name',
+        example: [{ do: 'push', items: [{ queue: 'q', id: 'a' }] }, { do: 'configure', queue: 'q', options: {} }],
+        patches: [['log_queue_create_v1', /position\('\.' in n\.name\) = 0/, 'false']],
+    },
+    {
         changelog: 'Remove `enforce`',
         example: [{ do: 'configure', queue: 'q', options: { profile: 'jobs' } }],
         patches: [
