@@ -630,7 +630,9 @@ paths:
         | Flag 8, not with 1 | A group's messages are one s32 zstd frame that states its size. Inside, each is an s32 of: a byte (0 or 8), the 16-byte message id, s16 `transactionId`, s16 headers if that byte is 8, the payload. |
         | Headers | A u16 count, then an s8 name and an s16 value for each |
 
-        A transaction's results list its JSON operations first, then the binary pushes. A pop with `frames=true` is answered in JSON, which the clients accept.
+        A transaction's results list its JSON operations first, then the binary pushes.
+        A pop with `frames=true` is answered as `application/x-queen-pop`, which Queen MQ's libraries read. There, `createdAt` ends with milliseconds, and `partitionId` is a string of 19 digits that requests take in place of the UUID.
+        The answer stays JSON for jobs, partitions that 1.x has created, and messages with `lastError`, `leaseExpiries` or `replayOf`.
       tags: [Messaging]
       x-access: write
       parameters:
@@ -6331,7 +6333,7 @@ components:
         Repeat that heartbeat until the poll is answered.
       schema: {type: string}
     autoAck: {name: autoAck, in: query, description: 'Commit on delivery, without a lease.', schema: {type: boolean, default: false}}
-    frames: {name: frames, in: query, description: Permits a binary answer. The answer is JSON all the same., schema: {type: boolean, default: false}}
+    frames: {name: frames, in: query, description: Permits the binary answer application/x-queen-pop. The answer may be JSON all the same., schema: {type: boolean, default: false}}
     commitOnDelivery: {name: commitOnDelivery, in: query, description: Another name for autoAck., schema: {type: boolean, default: false}}
     subscriptionMode:
       name: subscriptionMode

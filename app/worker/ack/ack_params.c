@@ -2,6 +2,7 @@
 #include "worker/ack/ack_params.h"
 
 #include "log/job_id.h"
+#include "log/partition_number.h"
 #include "wire/json_field.h"
 
 enum ack_status ack_status_of(struct json_value v, struct slice text)
@@ -109,7 +110,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
             input_ignore("an ack's consumerGroup was ignored; that of the call applies");
     }
     json_field_prose(f.reason, arena, &item->reason);
-    item->lacks_partition = !uuid_read(partition, &item->partition_id);
+    item->lacks_partition = !partition_id_read(partition, &item->partition_id);
     if (item->lacks_partition)
         item->partition_id = (struct uuid){0};
     item->status = ack_status_of(f.status, status);

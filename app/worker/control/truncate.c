@@ -3,6 +3,7 @@
 #include "worker/control/truncate.h"
 
 #include "base/logger.h"
+#include "log/partition_number.h"
 #include "log/segment.h"
 #include "wire/json_field.h"
 #include "worker/access/audit.h"
@@ -101,7 +102,7 @@ static bool truncate_read_id(struct json_value field, struct arena *arena, struc
     if (!json_present(field))
         return true;
     if (field.type != JSON_STRING || !json_field_string(field, "partitionId", arena, id, err) ||
-        !uuid_read(*id, &parsed))
+        !partition_id_read(*id, &parsed))
         return err_set(err, "partitionId must be a UUID");
     char *text = arena_alloc(arena, UUID_TEXT_SIZE);
     uuid_format(&parsed, text);

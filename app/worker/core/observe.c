@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "log/partition_number.h"
 #include "pg/result.h"
 #include "shm/route_stats.h"
 #include "wire/json.h"
@@ -246,7 +247,7 @@ void observe_slow(struct worker *w, struct request *r, uint64_t running_ms, cons
                    (unsigned long long)running_ms, waits_for);
     struct slice queue = queue_of(r, key.route);
     struct uuid partition_id; /* an ack names only that */
-    if (queue.n == 0 && uuid_read(field_in_body(r, "partitionId"), &partition_id)) {
+    if (queue.n == 0 && partition_id_read(field_in_body(r, "partitionId"), &partition_id)) {
         message_line_start(w, r, ticket,
                            (struct observed_message){&partition_id, .reason = slice_of(reason)});
         return;

@@ -2,6 +2,7 @@
 #include "worker/fetch/fetch.h"
 
 #include "base/clock.h"
+#include "log/partition_number.h"
 #include "wire/json_write.h"
 #include "wire/timestamp.h"
 #include "worker/admission/admission.h"
@@ -260,7 +261,7 @@ static bool entry_read_partition_id(struct request *r, struct json_value value, 
 {
     if (!json_present(value))
         return false;
-    if (value.type == JSON_STRING && uuid_read(json_prose(value, request_arena(r)), out))
+    if (value.type == JSON_STRING && partition_id_read(json_prose(value, request_arena(r)), out))
         return true;
     input_refuse("partitionId must be a UUID, as a fetch or pop gives it");
     return false;

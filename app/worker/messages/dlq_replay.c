@@ -6,6 +6,7 @@
 
 #include "base/logger.h"
 #include "fcgi/request_input.h"
+#include "log/partition_number.h"
 #include "log/spread.h"
 #include "pg/retry.h"
 #include "shm/maintenance.h"
@@ -450,6 +451,6 @@ void dlq_handle_retry(const struct route_call *c)
     }
     replay->partition_id_text = partition_id;
     replay->transaction_id = c->names[1];
-    bool known = uuid_read(partition_id, &replay->partition_id);
+    bool known = partition_id_read(partition_id, &replay->partition_id);
     replay_start(replay, known);
 }

@@ -7,6 +7,7 @@
 #include "auth/roles.h"
 #include "fcgi/request_input.h"
 #include "log/job_id.h"
+#include "log/partition_number.h"
 #include "log/txn_hash.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -123,7 +124,7 @@ static struct message_call *message_call_new(struct worker *w, struct request *r
                                              struct slice partition_id, struct slice transaction_id)
 {
     struct message_call *call = arena_zarray(request_arena(r), 1, sizeof *call);
-    if (!uuid_read(partition_id, &call->partition_id)) {
+    if (!partition_id_read(partition_id, &call->partition_id)) {
         request_answer_error(r, 404, "Message not found");
         return NULL;
     }
@@ -451,7 +452,7 @@ void message_handle_delete(const struct route_call *c)
     struct slice partition_id = c->names[0];
     struct slice transaction_id = c->names[1];
     struct uuid id;
-    if (!uuid_read(partition_id, &id)) {
+    if (!partition_id_read(partition_id, &id)) {
         message_answer_delete_bad(c->r, partition_id, transaction_id);
         return;
     }

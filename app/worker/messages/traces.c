@@ -1,6 +1,7 @@
 /* Traces: storing and listing. */
 #include "worker/messages/traces.h"
 
+#include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/uri.h"
@@ -169,7 +170,7 @@ static int trace_read_address(struct arena *arena, struct json_value transaction
                       TRANSACTION_ID_MAX_BYTES);
         return 413;
     }
-    if (uuid_read(text, &call->partition_id))
+    if (partition_id_read(text, &call->partition_id))
         return 0;
     (void)err_set(err, "partitionId is not a UUID, found \"%.*s\"", SLICE_ARGS(text));
     return 400;
@@ -285,7 +286,7 @@ void traces_handle_message(const struct route_call *c)
     struct traces_call *call =
         traces_call_new(c->w, c->r, &message_statement, message_build, message_render);
     call->transaction_id = c->names[1];
-    if (!uuid_read(partition_id, &call->partition_id))
+    if (!partition_id_read(partition_id, &call->partition_id))
         request_answer_error(c->r, 400, "partitionId is not a UUID, found \"%.*s\"",
                              SLICE_ARGS(partition_id));
     else if (traces_read_page(call, LISTING_MAX_LIMIT))

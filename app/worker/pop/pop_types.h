@@ -38,6 +38,7 @@ struct pop_params {
     uint64_t stop_key; /* of the client whose stop ends the wait (pop_stop.h); 0 = none */
     bool of_ack;       /* the answer to an ack waits for it: pop_next.h */
     bool auto_ack, autopilot;
+    bool frames;     /* the client reads the binary answer: request/pop_frames.h */
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;

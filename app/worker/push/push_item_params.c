@@ -2,6 +2,7 @@
  * route, transactions and stream sinks. */
 #include "worker/push/push_params.h"
 
+#include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/core/payload.h"
@@ -74,7 +75,7 @@ static bool condition_read_partition_id(struct arena *arena, struct json_value v
     if (!stated->applies)
         return err_set(err, "%s needs an expectedOffset in the same item", name);
     struct uuid *id = arena_alloc(arena, sizeof *id);
-    if (value.type != JSON_STRING || !uuid_read(json_prose(value, arena), id))
+    if (value.type != JSON_STRING || !partition_id_read(json_prose(value, arena), id))
         return err_set(err, "%s must be a UUID, as a fetch or pop gives it", name);
     if (stated->partition_id != NULL && !uuid_equal(id, stated->partition_id))
         return err_set(err, "partitionId and expectedPartitionId differ; send only one");

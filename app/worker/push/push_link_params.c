@@ -1,6 +1,7 @@
 /* Reads the source of a link. */
 #include "worker/push/push_params.h"
 
+#include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
@@ -13,7 +14,7 @@ static int link_parse_place(struct request *r, struct json_value id, struct json
     if (json_present(id)) {
         if (!json_field_string(id, "partitionId", arena, &text, err))
             return 400;
-        if (!uuid_read(text, &link->partition_id)) /* no partition has the nil id */
+        if (!partition_id_read(text, &link->partition_id)) /* no partition has the nil id */
             link->partition_id = (struct uuid){{0}};
         return 0;
     }

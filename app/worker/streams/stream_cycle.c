@@ -1,5 +1,6 @@
 /* POST /streams/v1/cycle: state, sink messages and the ack of a batch, all of it or nothing. */
 #include "fcgi/request_input.h"
+#include "log/partition_number.h"
 #include "worker/access/key_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/core/group_activity.h"
@@ -173,7 +174,7 @@ static int cycle_parse(struct cycle *c, struct err *err)
         return 400;
     }
     c->query_known = uuid_read(c->query_id, &c->query_uuid);
-    c->partition_known = uuid_read(c->partition_id, &c->partition_uuid);
+    c->partition_known = partition_id_read(c->partition_id, &c->partition_uuid);
     if (c->group.n == 0)
         c->group = SLICE_LITERAL(QUEUE_MODE_GROUP);
     c->release = true;

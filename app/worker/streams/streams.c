@@ -1,6 +1,7 @@
 /* Stream queries and their state: registering, reading (contract 2, section 7). */
 #include "worker/streams/streams.h"
 
+#include "log/partition_number.h"
 #include "wire/json_write.h"
 #include "worker/call/admin.h"
 #include "worker/access/audit.h"
@@ -283,7 +284,7 @@ static bool state_parse(struct state_call *call, bool *known, struct err *err)
         return false;
     if (query_id.n == 0 || partition_id.n == 0)
         return err_set(err, "%s is required", query_id.n == 0 ? "query_id" : "partition_id");
-    *known = uuid_read(query_id, &call->query_id) && uuid_read(partition_id, &call->partition_id);
+    *known = uuid_read(query_id, &call->query_id) && partition_id_read(partition_id, &call->partition_id);
     call->prefix = SLICE_LITERAL("");
     if (json_present(prefix) && !streams_key(prefix, arena, &call->prefix, err))
         return err_prefix(err, "key_prefix");

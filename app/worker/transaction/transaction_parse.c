@@ -2,6 +2,7 @@
 #include "worker/transaction/transaction_parse.h"
 
 #include "log/job_id.h"
+#include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "worker/ack/ack_params.h"
 #include "worker/core/payload.h"
@@ -212,7 +213,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     ack_unstarted_read(unstarted, ack);
     entry->ack = ack;
     name_lease(p, lease);
-    if (!uuid_read(partition, &key.partition_id)) {
+    if (!partition_id_read(partition, &key.partition_id)) {
         hopeless(p, req->entry_count++, ack_error_text(ACK_UNRESOLVABLE));
         return true;
     }

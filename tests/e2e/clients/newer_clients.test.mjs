@@ -18,13 +18,6 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
         assertError(await c.queen.pop(queue, { ...commit, consumerGroup: 'g', conflation: true }), 400, /conflation/);
     });
 
-    it('frames=true is answered in JSON, without a warning', async () => {
-        const queue = unique();
-        await c.queen.push(queue, ['a']);
-        const answer = await c.queen.pop(queue, { frames: true });
-        assert.deepEqual([answer.json.messages[0].transactionId, answer.headers['queen-warning']], ['a', undefined]);
-    });
-
     it('both ack routes answer with counts', async () => {
         const queue = unique();
         await c.queen.push(queue, ['a', 'b']);

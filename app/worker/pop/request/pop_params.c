@@ -157,11 +157,11 @@ static bool pop_normalize_subscription(struct pop_params *p, struct arena *arena
            timestamp_normalize("subscriptionFrom", arena, &p->from, err);
 }
 
-/* frames=true only permits a binary answer. Clients read JSON too, so the value does not matter. */
-static void pop_skip_frames(struct slice query, struct arena *arena)
+/* Clients read JSON too, so no value of frames is an error. */
+static bool pop_permits_frames(struct slice query, struct arena *arena)
 {
-    struct slice ignored;
-    (void)!uri_param_text(query, "frames", arena, &ignored, NULL);
+    struct slice value = {0};
+    return uri_param_text(query, "frames", arena, &value, NULL) && slice_is(value, "true");
 }
 
 static struct reading pop_defaults(const struct worker *w, const struct pop_params *p,
@@ -365,7 +365,7 @@ bool pop_params_from_route(struct worker *w, struct request *r, struct slice que
     in.each.queue = queue;
     in.p.timeout = s->pop_default_timeout_ms < s->pop_max_timeout_ms ? s->pop_default_timeout_ms
                                                                      : s->pop_max_timeout_ms;
-    pop_skip_frames(query, arena);
+    in.p.frames = pop_permits_frames(query, arena);
     for (size_t i = 0; i < PARAM_COUNT; i++)
         if (!param_from_query(&params[i], query, arena, &in, &refusal->err))
             return false;
@@ -393,7 +393,7 @@ struct pop_params pop_params_for_answer(struct request *r, const struct pop_para
     *first = p->queues[0];
     first->queue = arena_copy(arena, first->queue);
     first->group = arena_copy(arena, first->group);
-    return (struct pop_params){.kind = p->kind, .queues = first, .count = 1};
+    return (struct pop_params){.kind = p->kind, .queues = first, .count = 1, .frames = p->frames};
 }
 
 static bool pop_read_next(struct json_value next, struct arena *arena, struct reading *in,

@@ -48,7 +48,7 @@ static void render_tail(struct buf *tail, const struct pop_delivery *d)
     buf_putc(tail, '}');
 }
 
-void pop_render_message(struct pop_rendering *p, const struct pop_message *m)
+static void render_message(struct pop_rendering *p, const struct pop_message *m)
 {
     struct buf *out = &p->body;
     if (m->first) {
@@ -80,9 +80,18 @@ void pop_render_message(struct pop_rendering *p, const struct pop_message *m)
     buf_put_slice(out, buf_slice(&p->tail));
 }
 
+void pop_render_message(struct pop_rendering *p, const struct pop_message *m)
+{
+    if (p->params->frames)
+        pop_frames_hold(&p->frames, m);
+    else
+        render_message(p, m);
+}
+
+/* The members that follow the messages. */
 static void render_end(struct buf *out, const struct pop_result *result)
 {
-    BUF_PUT_LITERAL(out, "],\"partitionsClaimed\":");
+    BUF_PUT_LITERAL(out, ",\"partitionsClaimed\":");
     buf_put_int(out, (int64_t)result->partitions);
     if (result->conflates)
         BUF_PUT_LITERAL(out, ",\"conflation\":true");
@@ -100,6 +109,28 @@ static void render_end(struct buf *out, const struct pop_result *result)
     buf_putc(out, '}');
 }
 
+static bool render_frames(struct pop_rendering *p, const struct pop_result *result)
+{
+    struct buf members = {0};
+    BUF_PUT_LITERAL(&members, "{\"frames\":true");
+    render_end(&members, result);
+    bool written = pop_frames_write(&p->frames, buf_slice(&members), &p->body);
+    buf_free(&members);
+    return written;
+}
+
+static void render_delivered(struct pop_rendering *p, const struct pop_result *result)
+{
+    if (p->frames.first != NULL && render_frames(p, result)) {
+        p->content_type = POP_FRAMES_TYPE;
+        return;
+    }
+    for (const struct pop_held *held = p->frames.first; held != NULL; held = held->next)
+        render_message(p, &held->message);
+    buf_putc(&p->body, ']');
+    render_end(&p->body, result);
+}
+
 /* An answer without the policy would tell a conflating client that the server is too old. */
 static int render_empty(struct pop_rendering *p, const struct pop_result *result)
 {
@@ -115,7 +146,7 @@ static int render_empty(struct pop_rendering *p, const struct pop_result *result
     BUF_PUT_LITERAL(out, ",\"partition\":\"\",\"partitionId\":\"\",\"leaseId\":\"\","
                          "\"consumerGroup\":");
     json_write_string(out, p->params->queues[0].group);
-    BUF_PUT_LITERAL(out, ",\"messages\":[");
+    BUF_PUT_LITERAL(out, ",\"messages\":[]");
     render_end(out, result);
     return 200;
 }
@@ -124,15 +155,17 @@ static int render_empty(struct pop_rendering *p, const struct pop_result *result
 int pop_render_result(struct pop_rendering *p, struct request *r, const struct pop_result *result,
                       struct pop_refusal *refusal)
 {
-    buf_free(&p->tail);
-    if (result->outcome != POP_DELIVERED)
+    if (result->outcome == POP_DELIVERED)
+        render_delivered(p, result);
+    else
         buf_free(&p->body);
+    buf_free(&p->tail);
+    pop_frames_free(&p->frames);
     switch (result->outcome) {
     case POP_DELIVERED:
         if (result->batch_in_vain)
             request_warn(r, "batch has no effect without partitions: each job is a partition of "
                             "its own, so send partitions with the same number");
-        render_end(&p->body, result);
         return 200;
     case POP_EMPTY:
     case POP_PAUSED:

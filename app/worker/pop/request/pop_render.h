@@ -1,14 +1,17 @@
-/* The JSON and the status of a pop's answer. */
+/* The body and the status of a pop's answer. */
 #ifndef WORKER_POP_RENDER_H
 #define WORKER_POP_RENDER_H
 
 #include "base/clock.h"
+#include "worker/pop/request/pop_frames.h"
 #include "worker/pop/request/pop_params.h"
 
 /* Zero at first, but for `params`. */
 struct pop_rendering {
     const struct pop_params *params;
     struct buf body;
+    const char *content_type; /* of the complete body; NULL = JSON */
+    struct pop_frames frames;
     struct buf tail; /* the end of a message, which those of one delivery share */
     int64_t created_us;
     char created[CLOCK_ISO_SIZE]; /* the same as text */

@@ -46,7 +46,7 @@ static void route_done(struct pop_caller *caller, const struct pop_result *resul
     }
     struct buf body = route->rendering.body; /* the answer frees the arena */
     answer_room_spare_disk(route->w, route->r, body.n);
-    request_answer(route->r, status, NULL,
+    request_answer(route->r, status, route->rendering.content_type,
                    result->drained ? SLICE_LITERAL("Queen-Drained: true\r\n") : (struct slice){0},
                    &body);
 }
