@@ -93,7 +93,7 @@ export const ADMITTED = [
         example: [{ do: 'configure', queue: 'q', options: { profile: 'jobs' } }],
         patches: [
             ['configure_v2', /'options', \(/, `'options', ${enforceOf("v_new ->> 'profile'")} || (`],
-            ['queue_get_v1', /'options', \(select json_/, `'options', ${enforceOf('q.profile')} || (select jsonb_`],
+            ['queue_get_v1', /queen\.queue_options_json_v1\(q\)/, `${enforceOf('q.profile')} || queen.queue_options_json_v1(q)::jsonb`],
         ],
     },
     {
