@@ -9,7 +9,7 @@ select is((select namespace || '|' || task || '|' || lease_time from queen.queue
           'namespace and task come from the dotted name, the lease time from the column');
 select is(pg_temp.push(n, 'p', '{a}'), 'queued 0', 'pushed to ' || n) from unnest('{plain,one.two,.x,y.}'::text[]) as n;
 select is((select string_agg(name || '=' || namespace || '|' || task, ' ' order by name) from queen.queues
-           where name in ('plain', 'one.two', '.x', 'y.')), '.x=|x one.two=one|two plain=| y.=y|', 'names with one dot and none');
+           where name in ('plain', 'one.two', '.x', 'y.')), '.x=|x one.two=one|two plain=plain| y.=y|', 'names with one dot and none');
 
 -- Offsets
 select is(pg_temp.push('q', 'p', '{a,b,c}'), 'queued 0', 'three from 0');

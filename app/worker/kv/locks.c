@@ -10,8 +10,10 @@
 #include <inttypes.h>
 
 enum { LOCKS_MAX_OPS = 64, LOCKS_MAX_PERMITS = 4096, LOCK_MAX_LIMIT = 1024, LOCK_NAME_BYTES = 256 };
-enum { LOCK_NAMESPACE_BYTES = 52 }; /* "queen-locks." takes the rest of a key's namespace */
 #define LOCK_MAX_TTL_S INT64_C(3155760000) /* a hundred years, as for any key */
+
+/* "queen-locks." takes the rest of a key's namespace. */
+enum { LOCK_NAMESPACE_BYTES = 52 };
 
 PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v1($1::jsonb)", PG_TEXT);
 

@@ -9,7 +9,7 @@
 create or replace function queen.queue_route_listed_v1(p_queue queen.queues)
 returns json
 language plpgsql stable
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 begin
     return (

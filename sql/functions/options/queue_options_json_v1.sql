@@ -8,7 +8,7 @@ create or replace function queen.queue_options_json_v1(
 )
 returns json
 language plpgsql stable
-set plan_cache_mode = force_generic_plan
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_stored constant jsonb := to_jsonb(p_queue);
