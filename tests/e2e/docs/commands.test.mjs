@@ -11,6 +11,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { checkout, freePort, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, proseOf, readPage } from '../../lib/markdown.mjs';
+import { startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { answer, hangUp, routeOf, startRelay } from './relay.mjs';
 
@@ -29,6 +30,7 @@ const PAGES = {
     'docs/recipes/erasing.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
+    'docs/recipes/projection.md': { sql: 1, sh: 2, text: 2, js: 1 }, // projection.test.mjs runs its Node consumer.
     'docs/recipes/queue-file.md': { sh: 2, text: 2 },
     'docs/recipes/snapshots.md': { sh: 4, text: 4 },
     'docs/recipes/sql-outbox.md': { sql: 2 },
@@ -189,7 +191,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     };
     /* The lines that a recipe may write to standard error. */
     const NOTES = { erasing: [/^To erase permanently/, /^Backups and copies/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
-    const WITH_OWN_TEST = ['README', 'snapshots', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'projection', 'snapshots', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -203,6 +205,16 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     it('the recipe snapshots, twice', (t) => {
         const blocks = recipeOf('snapshots');
         return assertOutputs(t, [{ text: `cd '${checkout}/docs'\n`, output: '' }, ...blocks, ...blocks], instance.url);
+    });
+
+    it('the recipe projection', async (t) => {
+        const database = await startPostgres();
+        t.after(() => database.remove());
+        await database.psql(blocksOf('docs/recipes/projection.md')[0].text);
+        const address = { text: `DATABASE_URL='host=127.0.0.1 port=${database.port} user=queen dbname=postgres'\n`, output: '' };
+        await assertOutputs(t, [address, ...recipeOf('projection')], instance.url, [/^Messages to skip: 0\./, /^Dead letters to replay: 1\./, /^Every consumer group/]);
+        assert.equal(await pending('bookings', 'balances'), 0);
+        assert.equal(await database.psql('select next_offset from projected_partitions'), '3');
     });
 
     it('the recipe sql-outbox, under a role with only the listed grants', async () => {
