@@ -212,7 +212,8 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
         t.after(() => database.remove());
         await database.psql(blocksOf('docs/recipes/projection.md')[0].text);
         const address = { text: `DATABASE_URL='host=127.0.0.1 port=${database.port} user=queen dbname=postgres'\n`, output: '' };
-        await assertOutputs(t, [address, ...recipeOf('projection')], instance.url, [/^Messages to skip: 0\./, /^Dead letters to replay: 1\./, /^Every consumer group/]);
+        const notes = [/^bookings has no group balances yet/, /^Messages to skip: 0\./, /^Dead letters to replay: 1\./, /^Every consumer group/];
+        await assertOutputs(t, [address, ...recipeOf('projection')], instance.url, notes);
         assert.equal(await pending('bookings', 'balances'), 0);
         assert.equal(await database.psql('select next_offset from projected_partitions'), '3');
     });
