@@ -37,7 +37,7 @@ begin
     then
         return null;
     elsif p_room = 'rate_limit'
-        or p_rate * extract(epoch from queen.rate_window_v1(c_options))
+        or p_rate * extract(epoch from queen.rate_window_v1(p_queue, p_group))
             > (c_options.rate_limit ->> 'messages')::int
     then
         v_state := 'rate_limit';
