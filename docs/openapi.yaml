@@ -1489,7 +1489,6 @@ paths:
                   segments: {$ref: '#/components/schemas/SegmentCounts'}
                   route: {$ref: '#/components/schemas/QueueRoute'}
                   routeCounts: {$ref: '#/components/schemas/QueueRouteCounts'}
-                  groupOptions: {type: object, description: 'The own options of each group that has some.', additionalProperties: {$ref: '#/components/schemas/GroupOptions'}}
                   cleanup:
                     description: Present while the keeper finishes a clear or the deletion of a group.
                     type: object
