@@ -5149,7 +5149,7 @@ paths:
               properties:
                 query_id: {type: string, format: uuid}
                 consumer_group: {$ref: '#/components/schemas/Name'}
-                partition_ids: {type: array, maxItems: 1000, items: {type: string, format: uuid}}
+                partition_ids: {type: array, maxItems: 1000, items: {type: string}, description: As a pop gives them. The answer repeats each as it was sent.}
                 consumer: {$ref: '#/components/schemas/Consumer'}
                 lease_seconds: {type: integer, minimum: 1, maximum: 86400, description: The default is 30.}
       responses:
@@ -5171,7 +5171,7 @@ paths:
                       type: object
                       required: [partition_id, partition, status]
                       properties:
-                        partition_id: {type: string, format: uuid}
+                        partition_id: {type: string}
                         partition: {type: string}
                         status: {type: string, enum: [claimed, busy, backlog, missing]}
         default: {$ref: '#/components/responses/Error'}

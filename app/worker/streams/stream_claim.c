@@ -1,4 +1,6 @@
 /* Lets a runner close the windows of quiet partitions: lists those with state, and leases them. */
+#include "log/partition_number.h"
+#include "wire/json_write.h"
 #include "worker/call/report.h"
 #include "worker/core/holder.h"
 #include "worker/streams/streams.h"
@@ -6,7 +8,8 @@
 enum { PARTITIONS_PER_CALL = 1000, CLAIM_DEFAULT_S = 30, CLAIM_MAX_S = 86400 };
 
 PG_STATEMENT(claim_statement, "streams_claim",
-             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb, $4, $5)"
+             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb -> 'ids', $4, $5,"
+             " $3::jsonb -> 'sent')"
              " from queen.lease_holders_add_v1(array[$6::uuid], array[$7], array[nullif($8, '')])",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_TEXT, PG_TEXT);
 
@@ -47,9 +50,33 @@ static bool claim_read_holder(struct admin_call *call, struct json_value consume
     return true;
 }
 
+/* Sets the statement's parameter: each id as a UUID, and in the form that the runner knows. */
+static bool claim_read_partitions(struct admin_call *call, struct json_value ids, struct err *err)
+{
+    struct arena *arena = request_arena(call->r);
+    struct buf json = {0};
+    struct json_value element;
+    BUF_PUT_LITERAL(&json, "{\"ids\":[");
+    size_t count = 0;
+    for (struct json_iter it = json_iterate(ids); json_next(&it, &element); count++) {
+        struct uuid id;
+        if (element.type != JSON_STRING || !partition_id_read(json_prose(element, arena), &id)) {
+            buf_free(&json);
+            return err_set(err, "each of partition_ids must be a partitionId, as a pop gives it");
+        }
+        if (count > 0)
+            buf_putc(&json, ',');
+        json_write_uuid(&json, &id);
+    }
+    buf_printf(&json, "],\"sent\":%.*s}", SLICE_WHOLE(ids.raw));
+    call->text[2] = arena_copy(arena, buf_slice(&json));
+    buf_free(&json);
+    return true;
+}
+
 static bool claim_read(struct admin_call *call, struct err *err)
 {
-    struct json_value query, group, ids, seconds, consumer, element;
+    struct json_value query, group, ids, seconds, consumer;
     const struct json_field fields[] = {{"query_id", &query},
                                         {"consumer_group", &group},
                                         {"partition_ids", &ids},
@@ -62,14 +89,11 @@ static bool claim_read(struct admin_call *call, struct err *err)
         !id_read(query, "query_id", arena, &call->text[0], err) ||
         !json_field_text(group, "consumer_group", arena, &call->text[1], err) ||
         !json_field_list(ids, "partition_ids", PARTITIONS_PER_CALL, &count, err) ||
-        !json_field_range(seconds, "lease_seconds", 1, CLAIM_MAX_S, &call->number[0], err))
+        !json_field_range(seconds, "lease_seconds", 1, CLAIM_MAX_S, &call->number[0], err) ||
+        !claim_read_partitions(call, ids, err))
         return false;
-    for (struct json_iter it = json_iterate(ids); json_next(&it, &element);)
-        if (!id_read(element, "each of partition_ids", arena, &(struct slice){0}, err))
-            return false;
     if (call->text[1].n == 0)
         call->text[1] = SLICE_LITERAL(QUEUE_MODE_GROUP);
-    call->text[2] = ids.raw;
     return name_check_consumer("consumer_group", call->text[1], err) == 0 &&
            claim_read_holder(call, consumer, err);
 }

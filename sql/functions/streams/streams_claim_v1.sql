@@ -4,13 +4,15 @@
 -- Parameters: p_partition_ids  a JSON array of UUIDs
 --             p_lease          the new lease's id; a repeat under the same id gets the same
 --                 partitions
+--             p_sent           the same ids as the runner wrote them, for the answer
 -- Algorithm:  the lease covers an empty batch (batch_end = committed), so a cycle's ack ends it and
 --             moves nothing.
 -- Tables:     log_consumers (update), log_work (insert), log_partitions, queues, stream_queries
 --             (read)
 -- Locks, in order: those of log_cursors_ensure_v1, cursor rows FOR UPDATE, ascending
 create or replace function queen.streams_claim_v1(
-    p_query_id uuid, p_group text, p_partition_ids jsonb, p_lease text, p_seconds int
+    p_query_id uuid, p_group text, p_partition_ids jsonb, p_lease text, p_seconds int,
+    p_sent jsonb default null
 )
 returns text
 language plpgsql
@@ -76,7 +78,7 @@ begin
           and g.consumer_group = p_group;
         v_results[v_asked.ord] := format(
             '{"partition_id":"%s","partition":%s,"status":"%s"}',
-            v_asked.id,
+            coalesce(p_sent ->> (v_asked.ord::int - 1), v_asked.id::text),
             to_json(coalesce(queen.partition_label_v1(v_partition.name), '')),
             v_status);
     end loop;

@@ -75,6 +75,21 @@ describe('the binary answer', () => {
         assert.equal((await post(`messages/${partitionId}/c/retry`, {})).result, 'moved');
         assert.equal((await post('push', { items: [{ queue, payload: 1, expectedOffset: 4, partitionId }] }))[0].status, 'queued');
     });
+
+    it('has a partitionId that a stream can claim, and gets back as it sent it', async () => {
+        const queue = unique();
+        const streams = async (route, body) => (await c.queen.post(`/streams/v1/${route}`, body)).json;
+        const { query_id } = await streams('queries', { name: queue, source_queue: queue, config_hash: 'h' });
+        await c.queen.push(queue, ['a']);
+        const { partitionId, leaseId } = framed(await c.queen.pop(queue, FRAMES)).messages[0];
+        const cycle = async (leaseId, count) => (await streams('cycle', {
+            query_id, partition_id: partitionId, consumer_group: 'g', ack: { transactionId: '', leaseId, status: 'completed', count },
+        })).success;
+        assert.equal(await cycle(leaseId, 1), true);
+        const claim = await streams('claim', { query_id, consumer_group: 'g', partition_ids: [partitionId] });
+        assert.deepEqual(claim.partitions ?? claim, [{ partition_id: partitionId, partition: 'Default', status: 'claimed' }]);
+        assert.equal(await cycle(claim.lease_id, 0), true);
+    });
 });
 
 describe('the answer stays JSON', () => {
