@@ -1,6 +1,7 @@
 /* Checks collected ids, or writes them for SQL to check. */
 #include "worker/access/change_ids.h"
 
+#include "log/partition_number.h"
 #include "log/txn_hash.h"
 #include "wire/hex.h"
 #include "wire/input.h"
@@ -28,8 +29,11 @@ struct slice change_ids_json(const struct change_id *ids, struct arena *arena)
         buf_printf(&out, "%c{\"kind\":\"%s\",\"field\":", id == ids ? '[' : ',', kinds[id->kind]);
         json_write_string(&out, id->field);
         BUF_PUT_LITERAL(&out, ",\"value\":");
+        struct uuid partition_id;
         if (id->kind == ID_TRANSACTION)
             hash_write(&out, id->value);
+        else if (id->kind == ID_PARTITION && partition_id_read(id->value, &partition_id))
+            json_write_uuid(&out, &partition_id);
         else
             json_write_string(&out, id->value);
         buf_putc(&out, '}');

@@ -90,6 +90,15 @@ describe('the binary answer', () => {
         assert.deepEqual(claim.partitions ?? claim, [{ partition_id: partitionId, partition: 'Default', status: 'claimed' }]);
         assert.equal(await cycle(claim.lease_id, 0), true);
     });
+
+    it('has a partitionId that fences a seek', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a'], 'p');
+        await c.queen.push(queue, ['b'], 'other');
+        const idOf = async (partition) => framed(await c.queen.popPartition(queue, partition, FRAMES)).messages[0].partitionId;
+        const seek = async (partitionId) => (await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/partitions/p/seek`, { toEnd: true, partitionId })).status;
+        assert.deepEqual([await seek(await idOf('other')), await seek(await idOf('p'))], [400, 200]);
+    });
 });
 
 describe('the answer stays JSON', () => {
