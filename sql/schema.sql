@@ -173,6 +173,7 @@ create table queen.retired_partitions (
     last_created_at timestamptz not null,  -- as in log_partitions
     primary key (queue_id, digest)
 );
+create index retired_partitions_id on retired_partitions (id);
 
 -- A partition that retention does not visit, because retentionKeepLast spares its oldest segment (functions/retention/README.md).
 create table queen.log_spared (
