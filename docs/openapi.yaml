@@ -163,7 +163,7 @@ tags:
       queues.md lists the two steps. A seek, a clear or a manual dead letter resets the count. If dead letters are off, step 2 drops the message.
       Consumers that pop with `batch=1` start at step 2, and so does autopilot after the first expiry.
       Leases that expired before the option was set count for step 1, but not for step 2. A lease that an admin ends counts as expired.
-      A suspect waits for a delivery apart from the others for at most ten lease times, or five minutes if that is longer. `why` shows the cause `crash_loop/turn`.
+      A suspect waits for a delivery apart from the others for at most ten times the length of its lease, or five minutes if that is longer. `why` shows the cause `crash_loop/turn`.
       The option does not apply to `autoAck` pops, which hold no lease, or to conflating groups, which move on when a newer message arrives.
 
       ## Pauses

@@ -434,9 +434,9 @@ create type queen.lease_expiries as (
 -- The deliveries that a message has got beyond maxDeliveries (functions/suspects/README.md).
 create type queen.reprieve as (
     count int,
-    expiries int,             -- it is judged again when it has so many
-    waits_since timestamptz,  -- for its turn; NULL = it does not wait
-    waits_until timestamptz   -- its next look
+    expiries int,            -- it is judged again when it has so many
+    deadline timestamptz,    -- of its wait for a turn; NULL = it does not wait
+    waits_until timestamptz  -- its next look
 );
 
 -- The error text of a nack.

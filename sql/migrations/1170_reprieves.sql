@@ -3,7 +3,7 @@
 create type queen.reprieve as (
     count int,
     expiries int,
-    waits_since timestamptz,
+    deadline timestamptz,
     waits_until timestamptz
 );
 alter type queen.lease_expiries add attribute reprieve queen.reprieve;

@@ -43,7 +43,7 @@ select matches(
 select pg_temp.do('a', 'begin') \g /dev/null
 update queen.log_groups set turn_sought_at = null;
 update queen.log_consumers set expiries.reprieve.waits_until = now()
-where (expiries).reprieve.waits_since is not null;
+where (expiries).reprieve.deadline is not null;
 select is(
     pg_temp.on('a', $$select pg_temp.pop('race', 'a', 1, p_partition => 'p1002')$$), 'p1002:old',
     'the other one gets the turn');

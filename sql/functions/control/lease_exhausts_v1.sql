@@ -38,8 +38,7 @@ as $$
                    c.expiries, in_force.max_deliveries, h.head, c.attempt_offset, c.batch_end,
                    1)).exhausted
           and not queen.suspect_is_reprieved_v1(
-              queen.queue_for_group_v1(q, p_group), g, k.id, null, c.lease_acquired_at,
-              (c.expiries).reprieve, clock_timestamp())
+              q, g, k.id, null, c.lease_acquired_at, (c.expiries).reprieve, clock_timestamp())
         union all
         select true
         from queen.jobs_in_state_v1(
@@ -49,8 +48,7 @@ as $$
           and queen.job_expiries_v1(j, 'infinity') >= queen.delivery_limit_v1(q, p_group)
           and (queen.job_expiries_v1(j, 'infinity') < (j.reprieve).expiries) is not true
           and not queen.suspect_is_reprieved_v1(
-              queen.queue_for_group_v1(q, p_group), g, k.id, j."offset", j.leased_at, j.reprieve,
-              clock_timestamp())
+              q, g, k.id, j."offset", j.leased_at, j.reprieve, clock_timestamp())
     ) as e
     where q.name = p_queue and queen.change_ids_misfit_v1(p_ids, k.id, p_group, k.job) is null
     limit 1;

@@ -107,7 +107,7 @@ begin
             continue;
         elsif v_row.expiries >= c_max_deliveries
             and (v_row.expiries < (v_row.reprieve).expiries
-                 and (v_row.reprieve).waits_since is null) is not true
+                 and (v_row.reprieve).deadline is null) is not true
             and not p_pops.auto_ack[p_claims[v_turn + 1]]
         then
             select judged.verdict, judged.place
@@ -182,7 +182,7 @@ begin
         alone = v_dealt[dealt.claim] = 1,
         progress = null,
         reprieve = case
-            when (job.reprieve).waits_since is null then job.reprieve -- else the limit has risen
+            when (job.reprieve).deadline is null then job.reprieve -- else the limit has risen
         end
     from unnest(v_places, v_claims) as dealt (place, claim)
     where job.ctid = dealt.place;

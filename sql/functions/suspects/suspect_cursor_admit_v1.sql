@@ -38,22 +38,22 @@ begin
 
     -- 2. Count its expiries as the claim will.
     select queues.* into v_queue from queen.log_queue_of_v1(p_partition_id) as queues;
-    v_queue := queen.queue_for_group_v1(v_queue, p_group);
     select greatest(v_cursor.committed + 1, segment.base_offset)
     into v_head
     from queen.log_partition_v1(p_partition_id) as part,
          queen.log_head_v1(part.id, greatest(v_cursor.committed + 1, part.log_start)) as segment;
     v_next := queen.lease_expiries_v1(
-        v_cursor.expiries, v_queue.max_deliveries, v_head, v_cursor.attempt_offset,
-        v_cursor.batch_end,
+        v_cursor.expiries, coalesce(queen.delivery_limit_v1(v_queue, p_group), 0), v_head,
+        v_cursor.attempt_offset, v_cursor.batch_end,
         case when (v_cursor.sizing).alone_upto is null then p_budget else 1 end);
-    if v_next.exhausted is not true and (v_next.reprieve).waits_since is null then
+    if v_next.exhausted is not true and (v_next.reprieve).deadline is null then
         return true;
     end if;
 
     -- 3. Judge the head.
     v_judged := queen.suspect_judge_v1(
         v_queue, p_group, p_partition_id, null, v_next.alone, v_cursor.lease_acquired_at,
+        v_cursor.lease_expires_at - greatest(v_cursor.lease_acquired_at, v_cursor.renewed_at),
         v_next.reprieve, p_now);
     if v_judged.verdict in ('deliver', 'wait') then
         update queen.log_consumers consumer

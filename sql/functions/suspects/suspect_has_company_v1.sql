@@ -27,7 +27,7 @@ begin
             listed.partition_id, p_group.consumer_group) as consumer
         cross join lateral queen.claim_hold_v1(row(consumer.*), p_now) as hold
         where (consumer.partition_id <> p_partition_id
-               and (consumer.expiries).reprieve.waits_since is null
+               and (consumer.expiries).reprieve.deadline is null
                and coalesce(hold.reason, 'leased') = 'leased'
                and (consumer.batch_end > consumer.committed
                         and (hold.reason is null or not p_suspects_only)

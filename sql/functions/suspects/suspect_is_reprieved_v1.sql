@@ -1,7 +1,6 @@
 -- suspect_is_reprieved_v1: whether a message that has used up its deliveries gets another one.
 --
--- Parameters: p_queue  of queue_for_group_v1
---             p_partition_id, p_offset  as of suspect_has_company_v1
+-- Parameters: p_partition_id, p_offset  as of suspect_has_company_v1
 --             p_leased_at  when its last lease began; p_reprieve  what it has had so far
 -- Tables:     those of suspect_has_company_v1
 -- Locks:      none
@@ -18,7 +17,7 @@ returns boolean
 language plpgsql stable
 as $$
 begin
-    if coalesce(p_queue.max_deliveries, queen.host_default_v1('max_deliveries')::int) = 1
+    if queen.delivery_limit_v1(p_queue, p_group.consumer_group) = 1
         or p_reprieve.count >= queen.suspect_reprieves_v1()
         or queen.group_is_reader_v1(p_group.consumer_group)
     then

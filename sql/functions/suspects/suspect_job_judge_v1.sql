@@ -24,8 +24,8 @@ begin
     select * into v_job from queen.log_jobs job where job.ctid = p_place;
     v_expiries := queen.job_expiries_v1(v_job, p_now);
     v_judged := queen.suspect_judge_v1(
-        queen.queue_for_group_v1(p_queue, p_group), p_group, v_job.partition_id, v_job."offset",
-        v_expiries, v_job.leased_at, v_job.reprieve, p_now);
+        p_queue, p_group, v_job.partition_id, v_job."offset", v_expiries, v_job.leased_at,
+        v_job.due_at - greatest(v_job.leased_at, v_job.renewed_at), v_job.reprieve, p_now);
     verdict := v_judged.verdict;
     place := p_place;
     if verdict = 'deliver' then

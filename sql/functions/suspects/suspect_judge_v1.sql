@@ -1,6 +1,7 @@
 -- suspect_judge_v1: decides about a message that has used up its deliveries, or waits for a turn.
 --
 -- Parameters: p_expiries  its expiries that count for maxDeliveries
+--             p_lease     the length of its last lease, from the last renewal on
 --             The others are as of suspect_is_reprieved_v1.
 -- Returns:    verdict   'bury', 'deliver' or 'wait'; NULL = another claim holds the group, and
 --                 nothing has changed
@@ -17,6 +18,7 @@ create or replace function queen.suspect_judge_v1(
     p_offset bigint,
     p_expiries int,
     p_leased_at timestamptz,
+    p_lease interval,
     p_reprieve queen.reprieve,
     p_now timestamptz,
     out verdict text,
@@ -26,6 +28,11 @@ language plpgsql
 as $$
 declare
     c_count constant int := coalesce(p_reprieve.count, 0) + 1;
+    -- Poison holds a turn for a whole lease, and a pop can ask for a longer one than leaseTime.
+    c_lease constant interval := greatest(
+        p_lease,
+        make_interval(secs => (queen.options_in_force_v1(p_queue, p_group)).lease_time));
+    c_deadline constant timestamptz := p_now + greatest(interval '5 minutes', 10 * c_lease);
     v_group queen.log_groups;
     v_needs_lock boolean;
 begin
@@ -45,11 +52,12 @@ begin
 
     -- 2. Bury a message that does not wait yet, or reprieve it.
     reprieve := p_reprieve;
-    if p_reprieve.waits_since is null then
+    if p_reprieve.deadline is null then
         if queen.suspect_is_reprieved_v1(
             p_queue, v_group, p_partition_id, p_offset, p_leased_at, p_reprieve, p_now)
         then
-            reprieve := row(c_count, p_expiries + 1, case when c_count > 1 then p_now end, null);
+            reprieve := row(
+                c_count, p_expiries + 1, case when c_count > 1 then c_deadline end, null);
         else
             verdict := 'bury';
         end if;
@@ -59,11 +67,10 @@ begin
     end if;
 
     -- 3. Look for its turn.
-    if reprieve.waits_since is not null then
-        reprieve := queen.suspect_turn_v1(
-            p_queue, v_group, p_partition_id, p_offset, reprieve, p_now);
+    if reprieve.deadline is not null then
+        reprieve := queen.suspect_turn_v1(v_group, p_partition_id, p_offset, reprieve, p_now);
     end if;
     verdict := coalesce(
-        verdict, case when reprieve.waits_since is null then 'deliver' else 'wait' end);
+        verdict, case when reprieve.deadline is null then 'deliver' else 'wait' end);
 end
 $$;

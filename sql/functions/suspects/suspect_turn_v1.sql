@@ -7,7 +7,6 @@
 -- Tables:     log_groups (update), those of suspect_has_company_v1
 -- Locks:      the caller holds the row of p_group
 create or replace function queen.suspect_turn_v1(
-    p_queue queen.queues,
     p_group queen.log_groups,
     p_partition_id uuid,
     p_offset bigint,
@@ -19,15 +18,13 @@ language plpgsql
 as $$
 declare
     c_spacing constant interval := '250 ms';
-    c_deadline constant timestamptz := p_reprieve.waits_since
-        + greatest(interval '5 minutes', 10 * make_interval(secs => p_queue.lease_time));
     c_served constant queen.reprieve := row(p_reprieve.count, p_reprieve.expiries, null, null);
     -- Half the spacing, because a look can be late. A later time is from a step of the clock.
     c_looks constant boolean :=
         (p_group.turn_sought_at between p_now - c_spacing / 2 and p_now + c_spacing) is not true;
     v_goes boolean := false;
 begin
-    if p_now >= c_deadline then
+    if p_now >= p_reprieve.deadline then
         return c_served;
     end if;
     if c_looks then
@@ -35,7 +32,7 @@ begin
             p_group, p_partition_id, p_offset, p_now, p_suspects_only => true);
     end if;
     p_reprieve.waits_until := least(
-        greatest(p_group.turn_line_ends_at, p_now) + c_spacing, c_deadline);
+        greatest(p_group.turn_line_ends_at, p_now) + c_spacing, p_reprieve.deadline);
     update queen.log_groups
     set turn_sought_at = case when c_looks then p_now else turn_sought_at end,
         turn_line_ends_at = case

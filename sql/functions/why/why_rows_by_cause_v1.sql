@@ -32,7 +32,7 @@ begin
         window class as (
             partition by job.due_at < p_now, job.leased_at is null, job.ended_at is null,
                          least(job.attempts, 2), queen.job_expiries_v1(job, p_now),
-                         job.late_ack_expiries, (job.reprieve).waits_since is null,
+                         job.late_ack_expiries, (job.reprieve).deadline is null,
                          (queen.job_error_v1(job)).error = queen.duplicate_step_error_v1())
     ) as ranked
     where ranked.place <= p_limit;

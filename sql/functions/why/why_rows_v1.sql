@@ -85,7 +85,7 @@ begin
                when 'running' then 'leased'
                when 'retrying'
                    then case
-                       when (job.reprieve).waits_since is null then 'retry_pause'
+                       when (job.reprieve).deadline is null then 'retry_pause'
                        else 'crash_loop'
                    end
            end as reason,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
-import { ageTurns } from '../../lib/internals/suspects.mjs';
+import { ageTurns, ageWholeLeases } from '../../lib/internals/suspects.mjs';
 import { ackOf, hastenJobs } from '../../lib/jobs.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -23,6 +23,11 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         await expireLeases(c.instance, queue);
         await hastenJobs(c.queen, queue, 'running');
     };
+
+    async function configureGroup(queue, options) {
+        const answer = await c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/configure`, { options });
+        assert.equal(answer.status, 200, answer.text);
+    }
 
     /* partitions: the ids of each one's messages. */
     async function filled(partitions, options) {
@@ -45,9 +50,9 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
     }
 
     /* Pops until the process holds this many messages. */
-    async function takeAll(queue, count) {
+    async function takeAll(queue, count, parameters) {
         const held = [];
-        await until(async () => held.push(...await take(queue, { batch: 1 }, 1)) >= count, `${count} messages are held`);
+        await until(async () => held.push(...await take(queue, { batch: 1, ...parameters }, 1)) >= count, `${count} messages are held`);
         return held;
     }
 
@@ -126,6 +131,20 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         assert.deepEqual([await supervise(queue), await letters(queue)], [['a', 'b', 'c'], ['poison']]);
     });
 
+    for (const maxDeliveries of [0, 1]) {
+        it(`buries only its cause by the group's maxDeliveries, if the queue's is ${maxDeliveries}`, async () => {
+            const queue = await filled(singles, { maxDeliveries });
+            await configureGroup(queue, { maxDeliveries: 2 });
+            assert.deepEqual([await supervise(queue), await letters(queue)], [['a', 'b', 'c'], ['poison']]);
+        });
+    }
+
+    it('runs nothing twice in a group whose maxDeliveries is 1', async () => {
+        const queue = await filled(singles);
+        await configureGroup(queue, { maxDeliveries: 1 });
+        assert.deepEqual([await supervise(queue), await letters(queue)], [[], ['a', 'b', 'c', 'poison']]);
+    });
+
     it('gives no further delivery to a message that crashed alone', async () => {
         const queue = await filled([['poison']]);
         for (let crashes = 0; crashes < 2; crashes++) {
@@ -178,6 +197,27 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         await ageTurns(c.instance, queue, 1000);
         assert.deepEqual(idsOf(await takeAll(queue, 1)), [waiting]);
     });
+
+    for (const [name, options, parameters] of [
+        ["the group's leaseTime", { leaseTime: 3600 }, {}],
+        ['the leaseSeconds of its pop', {}, { leaseSeconds: 3600 }],
+    ]) {
+        it(`waits for ten times ${name}`, async () => {
+            const queue = await filled([['a'], ['b']], { leaseTime: 30 });
+            await configureGroup(queue, options);
+            for (let crashes = 0; crashes < 3; crashes++) {
+                await takeAll(queue, 2, parameters);
+                await ageWholeLeases(c.instance, queue, 3601);
+                await c.queen.configure(queue); // wakes its polls
+            }
+            await takeAll(queue, 1, parameters);
+            assert.deepEqual(await take(queue), []);
+            await ageTurns(c.instance, queue, 35000);
+            assert.deepEqual(await take(queue), []);
+            await ageTurns(c.instance, queue, 1000);
+            await takeAll(queue, 1);
+        });
+    }
 
     it('spares a suspect that new poison kills during its turn', async () => {
         const { queue } = await takingTurns();
