@@ -305,6 +305,7 @@ create table queen.log_groups (
     sought_at timestamptz,                   -- its last seek, which resting partitions do not record
     crashed_at timestamptz,                  -- its last verdict on a suspect that had company (functions/suspects/README.md)
     turn_sought_at timestamptz,              -- when a suspect last looked for its turn
+    turn_look_took interval,                 -- how long that look took
     turn_line_ends_at timestamptz,           -- the latest look that a waiting suspect was given
     primary key (queue_id, consumer_group),
     unique (id),

@@ -11,4 +11,5 @@ alter table queen.log_jobs add column reprieve queen.reprieve;
 alter table queen.log_groups
     add column crashed_at timestamptz,
     add column turn_sought_at timestamptz,
+    add column turn_look_took interval,
     add column turn_line_ends_at timestamptz;

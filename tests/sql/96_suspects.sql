@@ -61,7 +61,24 @@ select matches(
     pg_temp.pop('behind', 'x', 1) || pg_temp.pop('behind', 'y', 1), 'new:fresh',
     'a new message is served behind a hundred suspects, of which one may get the turn');
 
--- 3. The buffers of a verdict.
+-- 3. The line after the clock was set back by an hour.
+select pg_temp.crashed('clock', 2, 2, 'partition') \g /dev/null
+update queen.log_groups
+set turn_sought_at = now() + interval '1 hour', turn_line_ends_at = now() + interval '1 hour'
+where queue_id = (select id from queen.queues where name = 'clock');
+select pg_temp.pop('clock', 'x', 1) \g /dev/null
+select cmp_ok(
+    max((expiries).reprieve.waits_until), '<', clock_timestamp() + interval '1 minute',
+    'a suspect does not queue behind a time from before the step')
+from queen.log_consumers
+where partition_id in (
+    select catalog.id
+    from queen.log_catalog as catalog
+    join queen.queues on queues.id = catalog.queue_id
+    where queues.name = 'clock'
+);
+
+-- 4. The buffers of a verdict.
 create function pg_temp.buffers(p_sql text) returns bigint language plpgsql as $$
 declare
     v_plan jsonb;
@@ -95,5 +112,25 @@ select cmp_ok(
 from loads small
 join loads large using (scope, crashes)
 where small.size < large.size;
+
+-- 5. In a large group a look is slow, here 200 ms. Two suspects ask a second apart.
+select pg_temp.crashed('slow', 2, 2, 'partition') \g /dev/null
+create temp sequence looks;
+create or replace function queen.suspect_has_company_v1(
+    p_group queen.log_groups, p_partition_id uuid, p_offset bigint, p_now timestamptz,
+    p_suspects_only boolean
+)
+returns boolean language sql as $$
+    select true from nextval('pg_temp.looks'), pg_sleep(0.2) $$;
+create function pg_temp.ask(p_at timestamptz) returns text language sql as $$
+    select judged.verdict
+    from queen.queues
+    join queen.log_groups on log_groups.queue_id = queues.id
+    cross join queen.suspect_judge_v1(
+        queues, consumer_group, null, null, 3, null, null, row(2, 4, 'infinity', null), p_at
+    ) as judged
+    where queues.name = 'slow' $$;
+select pg_temp.ask(now() - interval '2 s'), pg_temp.ask(now() - interval '1 s') \g /dev/null
+select is(currval('pg_temp.looks'), 1::bigint, 'looks take a tenth of the time at most');
 
 select * from finish();

@@ -50,7 +50,7 @@ as $$
            ('crash_loop/turn',
             'This message has used up maxDeliveries, but other messages may have caused its '
             'crashes. It waits for its turn to run without them.',
-            'Keep the consumer running. The wait ends after ten lease times at most, '
+            'Keep the consumer running. The wait ends after ten times its lease at most, '
             'or five minutes if that is longer.'),
            ('crash_loop/conflated',
             'Leases keep expiring: the newest message crashes its consumer, or takes longer than '
