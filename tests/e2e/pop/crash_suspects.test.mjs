@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
+import { measureQueues } from '../../lib/internals/retention_bytes.mjs';
 import { ageTurns, ageWholeLeases } from '../../lib/internals/suspects.mjs';
 import { ackOf, hastenJobs } from '../../lib/jobs.mjs';
 import { query, unique, until, useQueen } from '../../lib/queen.mjs';
@@ -181,6 +182,11 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         const depth = await get(`resources/queues/${queue}/depth?group=g`);
         assert.deepEqual([page.partitions[0].state, findings.filter((found) => found.queue === queue).map(({ state }) => state), depth.pending, depth.processing],
             ['crash_loop', ['crash_loop'], 3, 2]);
+
+        await until(() => measureQueues(c.instance), 'the queues are measured');
+        const lines = (await c.queen.get('/metrics/prometheus')).text.split('\n');
+        const series = (name) => lines.find((line) => line.startsWith(`queen_group_${name}{queue="${queue}",group="g"}`))?.split(' ').at(-1);
+        assert.equal(series('pending_messages'), '3');
     });
 
     it('serves a waiting poll once the other suspect is done', async () => {
