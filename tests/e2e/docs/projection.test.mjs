@@ -128,6 +128,29 @@ describe('the recipe on projections', { timeout: 240000 }, () => {
         await assertEndsAt(111);
     });
 
+    it('goes on after a seek back when an operator has set an event aside', async (t) => {
+        await book(1, 10);
+        const [message] = (await queen.pop(queue, { consumerGroup: GROUP, batch: 1, wait: true })).json.messages;
+        await queen.ack({ ...message, status: 'dlq' });
+        await startConsumer(t);
+        await until(async () => (await why()).includes('offsets 0 to 0 are missing'), 'why shows the gap', 60000);
+
+        await seek('--to', 'start');
+        await until(async () => await balance() === '11', 'both events are applied', 60000);
+        await queenctl('dlq', 'replay', queue, '--yes');
+        await assertEndsAt(11);
+    });
+
+    it('applies a message that is linked into two partitions to both', async (t) => {
+        await book(1);
+        const [{ partitionId, offset }] = (await queen.pop(queue, { consumerGroup: 'router', wait: true })).json.messages;
+        const other = unique();
+        await queen.post('/api/v1/transaction', { operations: [{ type: 'link', queue, partition: other, from: { partitionId, offset } }] });
+        await startConsumer(t);
+        await assertEndsAt(1);
+        assert.equal(await database.psql(`select cents from balances where account = '${other}'`), '1');
+    });
+
     it('stops at an event that its function refuses', async (t) => {
         await book(1, 'ten', 100);
         const consumer = await startConsumer(t);
