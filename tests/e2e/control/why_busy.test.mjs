@@ -197,11 +197,10 @@ describe('why on a queue with busy consumers', { concurrency: 6 }, () => {
         });
     }
 
-    it('does not list a group as Dead while it renews its first lease', async () => {
+    it('does not list a group as Dead while it holds its first lease', async () => {
         const queue = await backlog(['hot']), batch = await lease(queue, 'hot', 20);
         const state = async () => (await c.queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json[0].state;
-        await c.queen.extend(batch.leaseId, { seconds: 900 });
-        assert.notEqual(await state(), 'Dead');
+        assert.equal(await state(), 'Stable');
         await expireLeases(c.instance, batch);
         assert.equal(await state(), 'Dead');
     });
