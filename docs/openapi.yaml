@@ -1635,7 +1635,7 @@ paths:
         | `consumers_busy` | Further partitions wait for a consumer. |
         | `max_concurrency`, `rate_limit` | That option holds the group back. |
 
-        A lease whose next ack is overdue by the group's pace counts as no busy consumer, unless it is being renewed.
+        A lease whose next ack is overdue by the group's pace counts as no busy consumer, unless it is being renewed. Only the leases of about 300 partitions are checked for that.
 
         ## Crash loops
 
@@ -1720,8 +1720,9 @@ paths:
                         explanation: {type: string}
                         remedy: {type: string}
                         groups: {type: array, items: {type: string}, description: 'The groups that wait, or that lost messages. In flow_paused, the paused group, or none if its whole queue is paused.'}
-                        partitions: {type: integer, description: 'With the next three, in a finding about busy consumers. The partitions that have the backlog.'}
+                        partitions: {type: integer, description: 'With the next four, in a finding about busy consumers. The partitions that have the backlog.'}
                         busyConsumers: {type: integer, description: The leases that are being worked on.}
+                        holders: {type: array, items: {type: string}, description: The holders of up to three of them.}
                         idleConsumers: {type: integer, description: 'The group''s waiting polls on all hosts, counted about once a second. Polls that do not wait are not counted.'}
                         messagesPerSecond: {type: [number, 'null'], description: 'Of all busy consumers, measured from pop to ack in their latest batches. Null before the first ack.'}
                         queue: {type: [string, 'null'], description: 'In starved, the queue that the workers have served instead for 30 seconds. In flow_paused, the queue with the pause. Null if the token may not see it.'}

@@ -440,6 +440,20 @@ create type queen.reprieve as (
     waits_until timestamptz  -- its next look
 );
 
+-- The columns of why_cursors_v2 that why_at_work_v1 reads.
+create type queen.why_cursor as (
+    partition_id uuid,
+    partition text,
+    consumer_group text,
+    lease_id text,  -- NULL unless the lease is live
+    unread bigint,
+    head_at timestamptz,
+    active_at timestamptz,
+    attempts int,
+    reason text,
+    room text
+);
+
 -- The error text of a nack.
 create type queen.nack_error as (
     "offset" bigint,  -- of the message; the error no longer applies once the cursor passes it

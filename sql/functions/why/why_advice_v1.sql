@@ -13,6 +13,10 @@ as $$
             'A consumer holds the head message and has not acknowledged it.',
             'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
             'an admin can end the lease.'),
+           ('leased/first',
+            'A consumer has this batch, and no recent ack shows how long the group needs. '
+            'Many clients ack only at the end of a batch.',
+            'Wait for the first ack. If the handler never finishes, an admin can end the lease.'),
            ('leased/working',
             'A consumer is working on this batch. By the pace of the recent acks, '
             'its next one is not overdue.',

@@ -1,18 +1,18 @@
 -- why_busy_v1: the finding for a group whose consumers are at work behind a backlog.
 --
--- Parameters: p_busy  its leases that are not silent; p_rate  their messages a second, or NULL
+-- Parameters: p_leases  the ids of those that are not silent; p_rate  their messages a second, or NULL
 --             p_held  the ordered partitions of those leases; p_partition  one of them
 --             p_ready  those that only wait for a consumer, or for room under a limit
 --             p_room  the reason of group_room_v1
 -- Returns:    hot_partition, consumers_busy, max_concurrency or rate_limit. NULL while deliveries
 --             are stopped, and while a ready partition is on its way to a waiting poll.
 -- Algorithm:  a rateLimit is the cause also while it has room, if the consumers could exceed it.
--- Tables:     queue_sources, those of group_polls_v1 and maintenance_get_v1 (read)
+-- Tables:     queue_sources, those of group_polls_v1, lease_holder_v1 and maintenance_get_v1 (read)
 -- Locks:      none
 create or replace function queen.why_busy_v1(
     p_queue queen.queues,
     p_group text,
-    p_busy bigint,
+    p_leases text[],
     p_rate numeric,
     p_held bigint,
     p_partition text,
@@ -25,6 +25,13 @@ as $$
 declare
     c_options constant queen.queues := queen.queue_for_group_v1(p_queue, p_group);
     c_idle constant bigint := queen.group_polls_v1(p_queue.id, p_group);
+    c_busy constant int := cardinality(p_leases);
+    c_holders constant text[] := array(
+        select distinct holder
+        from unnest(p_leases[:3]) as lease, queen.lease_holder_v1(lease) as holder
+        where holder is not null
+        order by holder
+    );
     c_partitions constant bigint := p_held + p_ready;
     -- three significant digits
     c_rate constant numeric := trim_scale(round(p_rate, greatest(2 - floor(log(p_rate))::int, 0)));
@@ -52,7 +59,7 @@ begin
         v_remedy := format(
             'Add consumers: %s waiting for one. A faster handler helps too.',
             queen.why_count_v1(p_ready, 'partition is', 'partitions are'));
-    elsif p_held > p_busy then
+    elsif p_held > c_busy then
         v_state := 'hot_partition';
         v_remedy := 'More consumers do not help while one lease holds several partitions. '
             'Let each pop take fewer partitions, or make the handler faster.';
@@ -82,7 +89,7 @@ begin
                     c_partitions,
                     format('partition (%s), which keeps', to_json(p_partition)),
                     'partitions, which keep'),
-                queen.why_count_v1(p_busy, 'consumer', 'consumers')),
+                queen.why_count_v1(c_busy, 'consumer', 'consumers')),
             case
                 when c_rate is null then 'The rate is unknown until a message is acked.'
                 else format(
@@ -94,11 +101,15 @@ begin
                 when c_idle > 0
                     then queen.why_count_v1(c_idle, 'consumer is idle.', 'consumers are idle.')
                 else 'No poll is waiting; an idle consumer that polls without waiting is not seen.'
-            end),
+            end,
+            case when c_busy = 1 then 'The holder is ' else 'The holders include ' end
+                || (select string_agg(to_json(name)::text, ', ') from unnest(c_holders) as name)
+                || '.'),
         'remedy', v_remedy,
         'groups', array[p_group],
         'partitions', c_partitions,
-        'busyConsumers', p_busy,
+        'busyConsumers', c_busy,
+        'holders', c_holders,
         'idleConsumers', c_idle,
         'messagesPerSecond', c_rate);
 end

@@ -4,7 +4,8 @@
 --             p_passing  it is between two leases, and the one that has ended counts as live
 -- Returns:    a row for each cursor of a live lease.
 --             sign  working: its next ack is not overdue; renewed: of why_renews_v1;
---                 unknown: no ack has shown the group's pace; silent: none of these
+--                 unknown: it was never renewed, and no ack has shown the group's pace;
+--                 silent: none of these
 --             seconds_each  its time for one message; NULL = unknown
 -- Algorithm:  a pace is measured from a pop to the last ack under its lease, in all partitions of
 --             the lease. A lease without an ack has the pace of the batches before it in its
@@ -101,6 +102,7 @@ begin
                    leases.expires_at, p_now)
                    then 'renewed'
                when own.acked_at is not null or leases.is_repeat then 'silent'
+               when pace.seconds_each is null and leases.renewed_at > leases.leased_at then 'silent'
                when pace.seconds_each is null then 'unknown'
                when extract(epoch from p_now - leases.leased_at)
                    < c_slack + 1.5 * leases.messages * pace.seconds_each

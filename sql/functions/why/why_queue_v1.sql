@@ -23,8 +23,8 @@
 --             lag does not fill the queue. Nor does that of an absent group.
 -- Tables:     those of why_cursors_v2, why_rows_v1, why_rows_by_cause_v1, why_holds_back_v1,
 --             why_summary_v1, why_removals_v1, why_outranked_v1, why_spared_v1, groups_idle_v1,
---             why_leases_v1, why_busy_v1, why_job_acked_at_v1 and
---             queue_load_v1; consumer_groups_metadata, log_catalog, system_state (read)
+--             why_at_work_v1, why_job_acked_at_v1 and queue_load_v1;
+--             consumer_groups_metadata, log_catalog, system_state (read)
 -- Locks:      none
 create or replace function queen.why_queue_v1(
     p_queue text,
@@ -45,12 +45,8 @@ as $$
 #variable_conflict use_column
 declare
     c_blob_bytes constant bigint := 32 << 20;
-    c_paced_cursors constant int := 1000; -- without a lease, that show the pace of their groups
-    c_least_backlog constant int := 10; -- with c_least_wait, for the findings of why_busy_v1
-    c_least_wait constant interval := '2 seconds';
     v_now constant timestamptz := clock_timestamp();
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
-    c_just_now constant timestamptz := v_now - interval '1 second';
     c_job constant uuid := queen.job_id_read_v1(p_partition);
     v_queue queen.queues;
     v_completed_before timestamptz; -- older messages go once they are consumed; NULL = none
@@ -105,76 +101,19 @@ begin
         window peers as (partition by consumer.partition_id, presence.is_absent),
                slowest_first as (peers order by consumer.pending desc)
     ),
-    -- 2a. Find the groups that hold a lease, and those whose waiting polls are about to get one.
-    --     The planner expects few cursors, so steps 2b, 2c and 9 use hashed sets instead of joins.
-    serving as materialized (
-        select cursors.consumer_group,
-               count(cursors.leased_until) as leased,
-               queen.group_polls_v1(v_queue.id, cursors.consumer_group) > 0 as has_polls
-        from cursors
-        where (cursors.leased_until is not null or cursors.active_at > c_just_now)
-          and not queen.group_is_reader_v1(cursors.consumer_group)
-        group by cursors.consumer_group
-    ),
-    -- 2b. Judge their leases, by the leased cursors and by those that were active last.
-    live_leases as materialized (
-        select judged.*
-        from (
-            select array_agg(latest.partition_id) as ids,
-                   array_agg(latest.consumer_group) as groups,
-                   array_agg(latest.is_passing) as passing
-            from (
-                select cursors.partition_id, cursors.consumer_group,
-                       cursors.unread > 0 and cursors.reason is null and cursors.attempts = 0
-                       and cursors.active_at > c_just_now
-                       and cursors.consumer_group in (
-                           select serving.consumer_group from serving where serving.has_polls
-                       ) as is_passing
+    -- 2a. Judge their leases. The planner expects few cursors, so step 9 uses hashed sets of these
+    --     rows instead of a join.
+    at_work as materialized (
+        select *
+        from queen.why_at_work_v1(
+            v_queue,
+            array(
+                select (partition_id, partition, consumer_group,
+                        case when leased_until is not null then lease_id end,
+                        unread, head_at, active_at, attempts, reason, room)::queen.why_cursor
                 from cursors
-                where (cursors.leased_until is not null or cursors.active_at > c_quiet_since)
-                  and (cursors.consumer_group in (select consumer_group from serving)) is true
-                order by cursors.leased_until is null, cursors.active_at desc
-                limit (select coalesce(sum(serving.leased), 0) from serving) + c_paced_cursors
-            ) as latest
-        ) as sample
-        cross join lateral queen.why_leases_v1(
-            sample.ids, sample.groups, sample.passing, v_now) as judged
-    ),
-    -- 2c. Explain each lasting backlog behind consumers that are at work.
-    busy as materialized (
-        select backlog.consumer_group,
-               queen.why_busy_v1(
-                   v_queue, backlog.consumer_group, working.leases, working.rate, backlog.held,
-                   backlog.partition, backlog.ready, backlog.room) as finding
-        from (
-            select cursors.consumer_group,
-                   count(*) filter (where lease.is_busy) as held,
-                   count(*) filter (where not lease.is_busy) as ready,
-                   min(cursors.partition) as partition,
-                   min(cursors.room) as room
-            from cursors
-            cross join lateral (
-                select (cursors.partition_id, cursors.consumer_group) in (
-                    select partition_id, consumer_group from live_leases where sign <> 'silent'
-                ) as is_busy
-            ) as lease
-            where cursors.unread > 0
-              and (lease.is_busy
-                   or cursors.reason is null
-                   or cursors.reason in ('max_concurrency', 'rate_limit'))
-            group by cursors.consumer_group
-            having sum(cursors.unread) >= c_least_backlog
-               and min(cursors.head_at) < v_now - c_least_wait
-               and bool_or(lease.is_busy)
-        ) as backlog
-        cross join lateral (
-            select count(*) as leases, sum(1 / lease.seconds_each) as rate
-            from (
-                select distinct lease_id, seconds_each
-                from live_leases
-                where consumer_group = backlog.consumer_group and sign <> 'silent'
-            ) as lease
-        ) as working
+            ),
+            v_now)
     ),
     -- 3. Read the limits and findings of the whole queue.
     summary as materialized (
@@ -368,7 +307,7 @@ begin
                             or not behind.is_row
                             and (behind.partition_id, behind.consumer_group) in (
                                 select partition_id, consumer_group
-                                from live_leases
+                                from at_work
                                 where sign = 'renewed'
                             ))
                        then '/renewed'
@@ -376,12 +315,17 @@ begin
                        and not behind.is_row
                        and (behind.partition_id, behind.consumer_group) in (
                            select partition_id, consumer_group
-                           from live_leases
+                           from at_work
                            where sign = 'working'
                        )
                        then '/working'
                    when behind.behind_retry and verdict.state = 'leased' then '/retry'
                    when behind.slow and verdict.state in ('leased', 'lease_expired') then '/slow'
+                   when verdict.state = 'leased' and not behind.is_row
+                       and (behind.partition_id, behind.consumer_group) in (
+                           select partition_id, consumer_group from at_work where sign = 'first'
+                       )
+                       then '/first'
                    when verdict.state <> 'crash_loop' then ''
                    when behind.reason = 'crash_loop' then '/turn'
                    when behind.conflated then '/conflated'
@@ -469,10 +413,10 @@ begin
                    'findings', to_json(
                        array(select json_array_elements(summary.findings))
                        || array(
-                           select busy.finding
-                           from busy
-                           where busy.finding is not null
-                           order by busy.consumer_group
+                           select at_work.finding
+                           from at_work
+                           where at_work.finding is not null
+                           order by at_work.consumer_group
                        )),
                    'heldBackBy', (
                        select by_group.consumer_group

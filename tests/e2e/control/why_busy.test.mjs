@@ -85,6 +85,16 @@ describe('why on a queue with busy consumers', { concurrency: 6 }, () => {
         });
     }
 
+    it('names the holder during the first batch, and does not call it gone', async () => {
+        const queue = await backlog(['hot']);
+        await c.queen.pop(queue, { ...G, autopilot: true, consumer: 'web"1' });
+        const { holders, explanation } = await finding(queue);
+        assert.deepEqual(holders, ['web"1']);
+        assert.ok(explanation.endsWith(' The holder is "web\\"1".'), explanation);
+        assert.match((await remedies(queue)).hot, /^Wait for the first ack.*end the lease/);
+        assert.doesNotMatch((await remedies(queue)).hot, GONE);
+    });
+
     it('takes an ack inside a batch for activity', async () => {
         const queue = await backlog(['hot']), batch = await lease(queue, 'hot', 20);
         const progress = async () => (await c.queen.get(`/api/v1/consumer-groups/g/queues/${queue}`)).json.partitions[0];
