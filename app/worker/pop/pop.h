@@ -112,6 +112,7 @@ struct pop_attempt {
  * loop_now_ms(). */
 struct pop_wait {
     struct pop_set *set; /* NULL unless the call is a long poll: wait/pop_set.h */
+    LIST_ENTRY(pop_call) member; /* in its set's calls */
     struct loop_timer timer;
     struct waiter stop_waiter; /* for the request's stop_key */
     uint64_t deadline_ms;      /* when the client is answered */

@@ -35,7 +35,7 @@ enum column { QUEUE, POLLS, GROUP, BY_LABELS };
 /* One element for each queue that a set of polls waits for. */
 static void parked_elements(const struct pop_set *set, enum column column, struct pg_params *params)
 {
-    const struct pop_call *call = FAIR_FIRST(&set->parked, struct pop_call);
+    const struct pop_call *call = LIST_FIRST(&set->calls);
     if (call == NULL || (set->by_labels && set->labelled == NULL))
         return;
     const struct pop_entry *named = call->request->entries;

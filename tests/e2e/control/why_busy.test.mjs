@@ -1,8 +1,10 @@
 // How why explains a backlog behind consumers that work, and tells those from one that has fallen silent.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { blocked, hold } from '../../lib/hold.mjs';
 import { ageActivity, expireLeases, keepAckFresh, storedCursor } from '../../lib/internals/cursors.mjs';
 import { reportParkedGroup } from '../../lib/internals/group_history.mjs';
+import { STOP_CURSOR_WRITES } from '../../lib/internals/log_locks.mjs';
 import { ageSegments } from '../../lib/internals/segments.mjs';
 import { ackOf, jobQueue } from '../../lib/jobs.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
@@ -224,5 +226,22 @@ describe('why on a queue with busy consumers', { concurrency: 6 }, () => {
         await lease(reader, 'hot', 1);
         assert.match((await finding(reader)).remedy, /more partitions of its sources/);
         assert.deepEqual((await why(source)).findings, []);
+    });
+});
+
+describe('the count of waiting polls', () => {
+    const c = useQueen({ workers: 1 });
+
+    it('includes a poll whose claim is slow', async (t) => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', 'b']);
+        await (await c.queen.take(queue, ['a'], { ...G, batch: 1 })).complete();
+        const release = await hold(c.instance, STOP_CURSOR_WRITES);
+        t.after(release);
+        const poll = c.queen.pop(queue, { ...G, wait: true, timeout: 120_000 });
+        await blocked(c.instance, 1);
+        await until(async () => (await c.queen.get(`/api/v1/consumer-groups/g/queues/${queue}`)).json.waitingPolls === 1, 'the poll is counted');
+        await release();
+        await poll;
     });
 });

@@ -43,6 +43,7 @@ struct pop_set {
 
     /* Its calls. */
     size_t members;          /* parked or not */
+    LIST_HEAD(, pop_call) calls; /* all members */
     struct fair_list parked; /* the next to be woken is first */
     unsigned attempts;       /* of members, that have started and not ended */
 

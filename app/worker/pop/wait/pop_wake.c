@@ -114,6 +114,7 @@ void pop_wake_join(struct pop_call *call)
     w->pop->long_polls++;
     atomic_fetch_add(&w->slot.counters->pop_parked, 1);
     struct pop_set *set = call->wait.set = pop_set_open(w->pop, call->request);
+    LIST_INSERT_HEAD(&set->calls, call, wait.member);
     if (set->members++ > 0)
         return;
     if (set->labelled != NULL) { /* it was kept from an earlier poll */
@@ -142,6 +143,7 @@ void pop_wake_leave(struct pop_call *call)
 {
     struct pop_set *set = call->wait.set;
     call->wait.set = NULL;
+    LIST_REMOVE(call, wait.member);
     if (--set->members == 0)
         set_close(set);
     call->w->pop->long_polls--;
