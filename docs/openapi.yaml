@@ -7004,7 +7004,7 @@ components:
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
     Consumer:
       type: string
-      description: Names the holder of the lease, in up to 256 bytes. The default is the token's subject, or else the client's address.
+      description: Names the holder of the lease, in up to 256 bytes. The default is the token's subject, or else the client's address. In an ack's next, it is the holder of the first ack's leaseId.
       maxLength: 256
       pattern: '^[^\x00-\x1f]*$'
     Holder:

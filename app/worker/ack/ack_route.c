@@ -104,7 +104,8 @@ static void ack_handle(const struct route_call *c, bool batch)
         return;
     }
     if (json_present(route->params.next)) {
-        route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group);
+        struct slice lease = call->count > 0 ? call->items[0].lease_id : (struct slice){0};
+        route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group, lease);
         if (route->pop == NULL)
             return;
         call->next_pop = pop_next_call(route->pop);

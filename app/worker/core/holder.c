@@ -23,6 +23,16 @@ struct holder holder_of(const struct request *r, struct slice sent)
     return holder;
 }
 
+struct holder holder_after(const struct request *r, struct slice lease)
+{
+    struct uuid id;
+    if (!uuid_read(lease, &id))
+        return holder_of(r, (struct slice){0});
+    uint64_t tag = (uint64_t)id.bytes[3] << 28 | (uint64_t)id.bytes[4] << 20 |
+                   (uint64_t)id.bytes[5] << 12 | (id.bytes[6] & 0x0fU) << 8 | id.bytes[7];
+    return (struct holder){.tenant = *scope_tenant(scope_of(r)), .key = tag};
+}
+
 struct uuid holder_new_lease(const struct holder *holder, bool of_sqs)
 {
     struct uuid id = uuid_v7();

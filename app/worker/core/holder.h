@@ -9,7 +9,7 @@ enum { HOLDER_MAX_BYTES = 256, HOLDER_TAG_SIZE = 9 };
 
 struct holder {
     struct uuid tenant;
-    struct slice name; /* borrowed; empty = nobody is named */
+    struct slice name; /* borrowed; empty = there is none to store */
     uint64_t key;      /* a hash of both, whose last 36 bits are the tag */
 };
 
@@ -18,6 +18,10 @@ struct holder {
 
 /* The checked name that the request sent, else its token's subject, else its address. */
 struct holder holder_of(const struct request *r, struct slice sent);
+
+/* The same for a request that has sent no name, but ends a lease: the holder of that lease goes on.
+ * It has only a tag then, whose name the lease's pop has stored. */
+struct holder holder_after(const struct request *r, struct slice lease);
 
 /* Mints a lease id, a UUID of version 7, or of version 8 for SQS (lease_is_of_sqs_v1):
  *

@@ -44,6 +44,7 @@ struct pop_params {
     enum pop_flag conflation;
     struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
     struct slice consumer;   /* has passed holder_check() */
+    struct slice acked_lease; /* of an ack's next: the lease id of the first ack, if it has one */
 };
 
 /* What consecutive messages have in common. */

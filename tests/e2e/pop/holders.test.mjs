@@ -70,6 +70,17 @@ describe('the holder of a lease', () => {
         assert.equal((await why(queue))[0].holder, null);
     });
 
+    for (const makeQueue of [orderedQueue, jobQueue]) {
+        it(`passes to an ack's next that names nobody, in ${makeQueue.name}`, async () => {
+            const queue = await makeQueue(c.queen, ['a', 'b', 'c', 'd']);
+            let delivery = (await c.queen.pop(queue, { ...SINGLE, consumer: 'first' })).json;
+            for (const [consumer, holder] of [[undefined, 'first'], ['second', 'second'], [undefined, 'second']]) {
+                delivery = (await ackNext(c.queen, delivery, { queue, batch: 1, consumer })).json.next;
+                assert.deepEqual(await holders(c.queen, queue), [holder]);
+            }
+        });
+    }
+
     it('is named for each job, also in its retry', async () => {
         const queue = await jobQueue(c.queen, ['a', 'b']);
         const first = await c.queen.take(queue, ['a'], { ...SINGLE, consumer: 'one' });

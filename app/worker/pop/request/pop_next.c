@@ -11,6 +11,7 @@
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/pop/request/pop_call.h"
 #include "worker/pop/request/pop_render.h"
+#include "worker/pop/request/pop_request.h"
 
 enum next_stage {
     NEXT_UNSTARTED,
@@ -144,12 +145,12 @@ static bool next_may_start_early(const struct pop_next *next)
     if (next->params.auto_ack || /* what that delivers cannot be handed back */
         maintenance_is_on(next->w->shm, MAINTENANCE_POP))
         return false;
-    struct holder holder = holder_of(next->r, next->params.consumer);
+    struct holder holder = pop_request_holder(next->r, &next->params);
     return pop_holders_admit(next->w, &holder);
 }
 
 struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_value object,
-                              struct slice group)
+                              struct slice group, struct slice acked_lease)
 {
     struct pop_next *next = arena_alloc(request_arena(r), sizeof *next);
     *next = (struct pop_next){.caller = {.message = next_message, .done = next_done},
@@ -161,6 +162,7 @@ struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_v
     request_on_leave(r, next_client_left);
     bool valid = next_is_admitted(next) &&
                  pop_params_from_next(w, r, object, group, &next->params, &next->refusal);
+    next->params.acked_lease = acked_lease;
     if (!request_input_accept(r))
         return NULL;
     if (!valid) {

@@ -19,7 +19,7 @@ enum pop_next_acks { NEXT_AFTER_NACKS, NEXT_AFTER_MESSAGES, NEXT_AFTER_JOBS };
 /* Reads the object. The caller then starts the acks, and calls pop_next_overlap() and
  * pop_next_finish() in that order. NULL: request_input_accept() has refused the request. */
 struct pop_next *pop_next_new(struct worker *w, struct request *r, struct json_value object,
-                              struct slice group);
+                              struct slice group, struct slice acked_lease);
 
 /* The idle call, which the statement of the request's only ack may take; or NULL. */
 struct pop_call *pop_next_call(const struct pop_next *next);

@@ -58,15 +58,18 @@ static bool entry_repeats_group(const struct pop_params *p, size_t i)
     return i > 0 && slice_equal(p->queues[i].group, p->queues[i - 1].group);
 }
 
-static struct holder request_holder(const struct request *client, const struct pop_params *p)
+struct holder pop_request_holder(const struct request *client, const struct pop_params *p)
 {
-    return p->auto_ack ? (struct holder){0} : holder_of(client, p->consumer);
+    if (p->auto_ack)
+        return (struct holder){0};
+    return p->consumer.n == 0 && p->acked_lease.n > 0 ? holder_after(client, p->acked_lease)
+                                                      : holder_of(client, p->consumer);
 }
 
 size_t pop_request_bytes(const struct request *client, const struct pop_params *p)
 {
     size_t bytes = sizeof(struct pop_request) + scope_text(scope_of(client)).n + p->partition.n +
-                   p->from.n + p->namespace.n + p->task.n + request_holder(client, p).name.n;
+                   p->from.n + p->namespace.n + p->task.n + pop_request_holder(client, p).name.n;
     for (size_t i = 0; i < p->count; i++)
         bytes += sizeof(struct pop_entry) + p->queues[i].queue.n +
                  (entry_repeats_group(p, i) ? 0 : p->queues[i].group.n);
@@ -123,7 +126,7 @@ void pop_request_copy(struct pop_request *request, const struct worker *w,
     request->from = request_keep(&text, p->from);
     request->namespace = request_keep(&text, p->namespace);
     request->task = request_keep(&text, p->task);
-    request->holder = request_holder(client, p);
+    request->holder = pop_request_holder(client, p);
     request->holder.name = request_keep(&text, request->holder.name);
     request->scope = request_keep(&text, scope_text(scope_of(client)));
 

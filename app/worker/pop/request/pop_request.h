@@ -11,4 +11,7 @@ size_t pop_request_bytes(const struct request *client, const struct pop_params *
 void pop_request_copy(struct pop_request *request, const struct worker *w,
                       const struct request *client, const struct pop_params *params);
 
+/* Who will hold the leases of such a pop. The name is borrowed from the arguments. */
+struct holder pop_request_holder(const struct request *client, const struct pop_params *p);
+
 #endif
