@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { describe, it } from 'node:test';
+import { startExample } from '../../deploy/lib/proxies.mjs';
+import { startSite } from '../../deploy/lib/sign_on.mjs';
+import { send } from '../../deploy/lib/site.mjs';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { hold } from '../../lib/hold.mjs';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
@@ -20,6 +23,11 @@ import { startHandler, startWorker } from '../ctl/worker.mjs';
 /** @typedef {import('../../lib/queen.mjs').Queen} Queen */
 
 const SINGLE = { consumerGroup: 'g', batch: 1 };
+const API_LOCATION = `location / {
+    include /usr/share/queen/nginx/location/api.conf;
+    include /usr/share/queen/nginx/location/defaults.conf;
+    fastcgi_pass queen_workers;
+}`;
 
 /** @type {(queen: Queen, path: string, options?: object) => Promise<any>} */
 async function report(queen, path, options) {
@@ -80,6 +88,20 @@ describe('the holder of a lease', () => {
             }
         });
     }
+
+    it("is the caller behind a balancer that the host trusts, and never a caller's header", async (t) => {
+        const trust = 'set_real_ip_from 127.0.0.1; real_ip_header X-Forwarded-For;';
+        const host = await startSite(c.instance, `server { listen 8090; ${trust} ${API_LOCATION} }`);
+        t.after(host.stop);
+        const [trusting, bundled] = await Promise.all([host, c.instance].map(({ url }) => startExample('balancer', [new URL(url).port])));
+        t.after(trusting.stop);
+        t.after(bundled.stop);
+        for (const [{ url }, holder] of [[trusting, '127.0.0.2'], [host, '127.0.0.2'], [bundled, '127.0.0.1'], [c.instance, '127.0.0.2']]) {
+            const queue = await orderedQueue(c.queen, ['a']);
+            await send(url, `/api/v1/pop/queue/${queue}`, { localAddress: '127.0.0.2', headers: { 'X-Forwarded-For': '192.0.2.1' } });
+            assert.deepEqual(await holders(c.queen, queue), [holder], url);
+        }
+    });
 
     it('is named for each job, also in its retry', async () => {
         const queue = await jobQueue(c.queen, ['a', 'b']);
