@@ -22,6 +22,9 @@ select is(
 select pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.pop('q', 'w') \g /dev/null
 select pg_temp.ack('q', 'w', 'a:completed b:dlq') from generate_series(1, 2) \g /dev/null
 select pg_temp.file('q', 'w', 1) \g /dev/null
+select is_empty(
+    'select from queen.metrics_counts_v1()',
+    'no series starts at 0 before the first measurement, which finds what an upgrade has kept');
 select queen.message_counts_measure_v1() \g /dev/null
 select is(
     array[pg_temp.shown('pushed'), pg_temp.shown('completed'), pg_temp.shown('failed')], '{3,1,1}',
@@ -47,6 +50,19 @@ select array(select value from queen.metrics_counts_v1() where labels ~ 'old' or
     as upgraded \gset
 rollback to upgraded;
 select is(:'upgraded'::bigint[], '{1,0,1}', 'what it held before the upgrade is not counted');
+
+-- What has piled up while no keeper ran.
+savepoint piled;
+insert into queen.count_changes (group_id, failed)
+select reader.id, 1 from queen.log_groups as reader, generate_series(1, 200001);
+select queen.message_counts_measure_v1() \g /dev/null
+select pg_temp.shown('failed') as first_round \gset
+select queen.message_counts_measure_v1() \g /dev/null
+select pg_temp.shown('failed') as second_round \gset
+rollback to piled;
+select is(
+    array[:first_round, :second_round], '{200001,200002}',
+    'a measurement takes at most 200,000 changes, and the next takes the rest');
 
 -- A large measurement is followed by a pause.
 select pg_temp.push_wide('wide', 4000) \g /dev/null

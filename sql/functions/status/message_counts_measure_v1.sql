@@ -14,6 +14,7 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_rows_per_second constant int := 4000; -- of pause
+    c_most_changes constant int := 200000; -- so that it ends after any absence of the keepers
     c_now constant timestamptz := clock_timestamp();
     v_rows bigint;
 begin
@@ -24,6 +25,7 @@ begin
         select
         from queen.stats last
         where last.topic = 'counts'
+          and queen.json_number_v1(last.value, 'pause') > 0
           and extract(epoch from c_now - last.measured_at)
               between 0 and queen.json_number_v1(last.value, 'pause')
     ) then
@@ -31,7 +33,9 @@ begin
     end if;
 
     with taken as (
-        delete from queen.count_changes returning *
+        delete from queen.count_changes
+        where ctid = any (array(select ctid from queen.count_changes limit c_most_changes))
+        returning *
     ), changes as (
         select coalesce(
                    summed.queue_id,
@@ -77,7 +81,9 @@ begin
 
     -- An old snapshot keeps the deleted changes, and a page of them costs about as much as a row.
     v_rows := v_rows + pg_relation_size('queen.count_changes') / 8192;
-    if v_rows >= c_rows_per_second then
+    if v_rows >= c_rows_per_second
+        or not exists (select from queen.stats where topic = 'counts') -- for metrics_counts_v1
+    then
         insert into queen.stats (topic, value, measured_at)
         values ('counts', jsonb_build_object('pause', v_rows / c_rows_per_second), c_now)
         on conflict (topic) do update

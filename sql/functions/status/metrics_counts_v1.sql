@@ -2,7 +2,9 @@
 --
 -- Algorithm:  it shows the 1,000 queues and the 1,000 groups whose counters have changed last. A
 --             new queue or subscription is shown as 0, so that increase() sees its first messages.
--- Tables:     message_counts, queues, log_groups (read)
+--             Nothing is shown before the first measurement, which also counts older messages of
+--             the partitions that were active at the upgrade.
+-- Tables:     message_counts, queues, log_groups, stats (read)
 -- Locks:      none
 create or replace function queen.metrics_counts_v1()
 returns table (family text, labels text, value bigint)
@@ -43,6 +45,7 @@ as $$
                ('queen_group_failed_messages_total', true, shown.failed)
     ) as figure (family, of_group, value)
     where figure.of_group = (shown.consumer_group is not null)
+      and exists (select from queen.stats where topic = 'counts')
     union all
     select 'queen_counters_omitted_series', '', sum(kind.omitted)::bigint
     from (
@@ -50,5 +53,5 @@ as $$
         from shown
         group by shown.consumer_group is null
     ) as kind
-    having count(*) > 0;
+    having count(*) > 0 and exists (select from queen.stats where topic = 'counts');
 $$;
