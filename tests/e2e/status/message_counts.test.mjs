@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, it } from 'node:test';
+import { useFarHost } from '../../lib/far_host.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { measureCounts } from '../../lib/internals/message_counts.mjs';
@@ -9,6 +10,7 @@ import { appendedCount, dropPartition, sweepPartitions } from '../../lib/interna
 import { ackOf, wide } from '../../lib/jobs.mjs';
 import { QUEUE_MODE, until, useQueen } from '../../lib/queen.mjs';
 import { caughtUp, newQueue, placeOf } from '../../lib/readers.mjs';
+import { fired, makeDue, NEVER, put } from '../../lib/schedules.mjs';
 import { Sqs } from '../../lib/sqs.mjs';
 import { arnOf, redriveTo } from '../../lib/sqs_access.mjs';
 import { FIFO, SqsQueue } from '../../lib/sqs_queue.mjs';
@@ -17,7 +19,8 @@ const GROUP = { consumerGroup: 'g', subscriptionMode: 'all' };
 
 describe('the counters of queues and groups', () => {
     const c = useQueen({ workers: 1, env: { QUEEN_SQS: 'true' } });
-    const scrape = async () => (await c.queen.get('/metrics/prometheus')).text;
+    const far = useFarHost(c, { workers: 1 });
+    const scrape = async (host = c) => (await host.queen.get('/metrics/prometheus')).text;
     const take = (queue, ids, more) => c.queen.take(queue, [...ids], { ...GROUP, batch: ids.length, ...more });
     async function ok(request) {
         const answer = await request;
@@ -31,8 +34,8 @@ describe('the counters of queues and groups', () => {
         return queue;
     }
     /** [pushed, completed, failed], with undefined for a missing series. */
-    async function shown(queue, group = 'g') {
-        const lines = (await scrape()).split('\n');
+    async function shown(queue, group = 'g', host = c) {
+        const lines = (await scrape(host)).split('\n');
         return [
             `queen_queue_pushed_messages_total{queue="${queue}"} `,
             `queen_group_completed_messages_total{queue="${queue}",group="${group}"} `,
@@ -74,6 +77,32 @@ describe('the counters of queues and groups', () => {
         const [pushed, completed] = await shown(queue, placeOf(reader));
         assert.deepEqual([pushed, completed], [6, (await shown(reader))[0]]);
         assert.ok(completed >= 4);
+    });
+
+    it("count a schedule's tick, and a spooled push once it is drained", async () => {
+        const queue = await newQueue(c.queen), maintenance = (enabled) => ok(c.queen.post('/api/v1/system/maintenance', { enabled }));
+        await put(c.queen, queue, 's', { everySeconds: NEVER, payload: 1 });
+        await makeDue(c.instance, queue, 0);
+        await fired(c.queen, queue, 's', 0);
+        await maintenance(true);
+        const [{ status }] = await ok(c.queen.pushItems([{ queue, payload: 1 }]));
+        await measureCounts(c.instance);
+        const [pushed] = await shown(queue);
+        await maintenance(false);
+        assert.deepEqual([status, pushed], ['buffered', 1]);
+        await until(async () => await appendedCount(c.instance, queue) === 2, 'the spool is drained');
+        await expect(queue, [2, undefined, undefined]);
+    });
+
+    it('are the same on two hosts, and after a restart', async () => {
+        const queue = await filled('ab');
+        await far.queen.push(queue, ['c']);
+        await (await take(queue, 'a')).complete();
+        await (await far.queen.take(queue, ['b', 'c'], { ...GROUP, batch: 2 })).ack([['b', 'completed'], ['c', 'failed']]);
+        await far.instance.down();
+        await far.instance.up();
+        await expect(queue, [3, 2, 1]);
+        assert.deepEqual(await shown(queue, 'g', far), [3, 2, 1]);
     });
 
     it('count messages, however they are acked', async () => {
