@@ -111,7 +111,7 @@ struct pop_attempt {
 /* The call's time limits, and its part in a wait set. It spans all attempts. Times are those of
  * loop_now_ms(). */
 struct pop_wait {
-    struct pop_set *set; /* NULL unless the call is a long poll: wait/pop_set.h */
+    struct pop_set *set;         /* NULL unless the call is a long poll: wait/pop_set.h */
     LIST_ENTRY(pop_call) member; /* in its set's calls */
     struct loop_timer timer;
     struct waiter stop_waiter; /* for the request's stop_key */

@@ -42,8 +42,8 @@ struct pop_params {
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
-    struct slice mode, from; /* as log_subscription_v1 reads them; mode is static text */
-    struct slice consumer;   /* has passed holder_check() */
+    struct slice mode, from;  /* as log_subscription_v1 reads them; mode is static text */
+    struct slice consumer;    /* has passed holder_check() */
     struct slice acked_lease; /* of an ack's next: the lease id of the first ack, if it has one */
 };
 

@@ -1,6 +1,7 @@
 -- why_busy_v1: the finding for a group whose consumers are at work behind a backlog.
 --
--- Parameters: p_leases  the ids of those that are not silent; p_rate  their messages a second, or NULL
+-- Parameters: p_leases  the ids of its leases that are not silent
+--             p_rate  their messages a second, or NULL
 --             p_held  the ordered partitions of those leases; p_partition  one of them
 --             p_ready  those that only wait for a consumer, or for room under a limit
 --             p_room  the reason of group_room_v1

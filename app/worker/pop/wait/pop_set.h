@@ -42,10 +42,10 @@ struct pop_set {
     struct fair_entry entry;       /* in the list of pop_label_watch.c */
 
     /* Its calls. */
-    size_t members;          /* parked or not */
+    size_t members;              /* parked or not */
     LIST_HEAD(, pop_call) calls; /* all members */
-    struct fair_list parked; /* the next to be woken is first */
-    unsigned attempts;       /* of members, that have started and not ended */
+    struct fair_list parked;     /* the next to be woken is first */
+    unsigned attempts;           /* of members, that have started and not ended */
 
     /* The state of its wake-ups. */
     bool work_pending;           /* a wake-up has come since the last check began */
