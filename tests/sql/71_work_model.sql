@@ -69,7 +69,7 @@ begin
         select string_agg(concat_ws(' ', e ->> 'name', e ->> 'members', e ->> 'partitionsWithLag', e ->> 'totalLag', e ->> 'state' = 'Dead'), ', ')
         into v_have from json_array_elements(queen.groups_list_v2('', '', '', '', 9, 0, false)::json) as e;
         select string_agg(t.line, ', ' order by t.line) into v_want
-        from (select concat_ws(' ', consumer_group, count(*), count(*) filter (where lag > 0), sum(lag), max(total_consumed) = 0 and bool_or(leased) is not true) as line
+        from (select concat_ws(' ', consumer_group, count(*), count(*) filter (where lag > 0), sum(lag), max(total_consumed) = 0) as line
               from pg_temp.cursors group by consumer_group) as t;
         -- A group that has consumed stays alive when those partitions are cleaned up.
         assert v_have is not distinct from v_want or v_have like replace(v_want, ' t', ' _'), format('groups: %s, not %s: %s', v_have, v_want, v_where);

@@ -63,9 +63,7 @@ begin
                 union all
                 -- 1b. Each cursor of an active partition.
                 select consumer.consumer_group, 1 as cursors, least(consumer.lag, 1) as lagging,
-                       consumer.lag,
-                       (consumer.cursor).total_consumed > 0
-                       or queen.lease_is_live_v1(consumer.cursor, now()) as has_consumed,
+                       consumer.lag, (consumer.cursor).total_consumed > 0 as has_consumed,
                        false as rests
                 from queen.log_active_v1(chosen.id) as active,
                      queen.cursor_lag_v1(active.id, nullif(p_group, '')) as consumer

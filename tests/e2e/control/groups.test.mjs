@@ -39,7 +39,7 @@ describe('consumer groups', { concurrency: 4 }, () => {
         let [fresh, old] = await list(queue);
         assert.deepEqual(Object.keys(old), LIST_KEYS);
         assert.deepEqual([old.name, old.topics, old.queueName, old.members, old.partitionCursors, old.partitionsWithLag, old.totalLag, old.state, old.storage, old.subscriptionMode, old.conflation],
-            ['old', [queue], queue, 2, 2, 2, 4, 'Stable', 'segments', 'all', false]);
+            ['old', [queue], queue, 2, 2, 2, 4, 'Dead', 'segments', 'all', false]);
         assert.match(old.subscriptionCreatedAt, TIME);
         assert.equal(Date.parse(old.subscriptionTimestamp), 0);
         assert.deepEqual([fresh.name, fresh.partitionsWithLag, fresh.totalLag, fresh.maxTimeLag, fresh.state, fresh.subscriptionMode], ['new', 0, 0, 0, 'Dead', 'new']);

@@ -209,14 +209,6 @@ describe('why on a queue with busy consumers', { concurrency: 6 }, () => {
         });
     }
 
-    it('does not list a group as Dead while it holds its first lease', async () => {
-        const queue = await backlog(['hot']), batch = await lease(queue, 'hot', 20);
-        const state = async () => (await c.queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json[0].state;
-        assert.equal(await state(), 'Stable');
-        await expireLeases(c.instance, batch);
-        assert.equal(await state(), 'Dead');
-    });
-
     it("sends a reading queue's user to the partitions of its source", async () => {
         const source = await backlog([]), reader = unique();
         await c.queen.configure(reader, { from: source });
