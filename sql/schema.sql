@@ -67,8 +67,7 @@ create table queen.queues (
     reads_dedup_by text,                              -- transactionId or message; NULL = only a taken id is extended. It outlasts reads_from.
     retention_bytes bigint,                           -- of its segments; 0 = no limit
     later_by_default boolean,                         -- its retry_mode is that of the profile before 2.0.0, and no call has named it since
-    has_group_options boolean,                        -- it has a row in group_options
-    group_overrides jsonb,                            -- a copy of group_options, by group; NULL = none. Read it through options_in_force_v1.
+    group_overrides jsonb,                            -- {"GROUP": {"retry_limit": 9}}, where a rate_limit of null = no limit; NULL = none. Read it through options_in_force_v1.
     primary key (id),
     unique (name)
 );
@@ -486,16 +485,6 @@ create table queen.lease_partitions (
     partition_ids uuid[] not null,
     primary key (worker_id)
 );
-
--- The options in which a group differs from its queue. Read them through queue_for_group_v1.
-create table queen.group_options (
-    queue_id uuid not null,
-    consumer_group text not null,
-    overrides jsonb not null,  -- by column of queues: {"retry_limit": 9}; a rate_limit of null = no limit
-    primary key (queue_id, consumer_group),
-    foreign key (queue_id) references queues(id) on delete cascade
-);
-create trigger group_options_changed after insert or delete or update of overrides on group_options for each row execute function group_options_changed_v1();
 
 -- The options that a group may have of its own, named as in queues.
 create type queen.options_in_force as (

@@ -1,9 +1,16 @@
 -- commits with the functions
 -- schema.sql describes what is new.
-create table queen.group_options (
-    queue_id uuid not null references queen.queues (id) on delete cascade,
-    consumer_group text not null,
-    overrides jsonb not null,
-    primary key (queue_id, consumer_group)
+alter table queen.queues add column group_overrides jsonb;
+create index queues_with_group_options on queen.queues (id) where group_overrides is not null;
+create type queen.options_in_force as (
+    lease_time int,
+    retry_limit int,
+    retry_mode text,
+    retry_scope text,
+    retry_delay int,
+    retry_backoff int,
+    retry_delay_max int,
+    max_deliveries int,
+    max_concurrency int,
+    rate_limit jsonb
 );
-alter table queen.queues add column has_group_options boolean;

@@ -2,8 +2,6 @@
 --
 -- Parameters: p_changed  the names of the options that have a new value
 -- Returns:    a JSON array of texts
--- Tables:     group_options (read)
--- Locks:      none
 create or replace function queen.configure_overridden_v1(p_queue queen.queues, p_changed text[])
 returns jsonb
 language sql stable
@@ -18,9 +16,9 @@ as $$
         '[]')
     from queen.queue_options_v1() as spec
     cross join lateral (
-        select array_agg(left(own.consumer_group, 48) order by own.consumer_group) as groups
-        from queen.group_options as own
-        where own.queue_id = p_queue.id and own.overrides ? spec.col
+        select array_agg(left(own.key, 48) order by own.key) as groups
+        from jsonb_each(p_queue.group_overrides) as own
+        where own.value ? spec.col
     ) as missed
-    where p_queue.has_group_options and spec.option = any (p_changed) and missed.groups is not null;
+    where spec.option = any (p_changed) and missed.groups is not null;
 $$;

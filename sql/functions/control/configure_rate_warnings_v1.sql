@@ -4,7 +4,7 @@
 -- Returns:    a JSON array of texts
 -- Algorithm:  a group keeps only the deliveries of its current window, because a longer record
 --             would cost every pop.
--- Tables:     group_usage, group_options (read)
+-- Tables:     group_usage (read)
 -- Locks:      none
 create or replace function queen.configure_rate_warnings_v1(
     p_old queen.queues, p_new queen.queues, p_group text default null
@@ -28,6 +28,6 @@ as $$
             and usage.spent <> '{}'
             and coalesce(
                 usage.consumer_group = p_group,
-                queen.group_overrides_v1(p_new, usage.consumer_group) -> 'rate_limit' is null)
+                p_new.group_overrides -> usage.consumer_group -> 'rate_limit' is null)
       );
 $$;

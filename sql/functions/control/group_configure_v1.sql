@@ -53,7 +53,7 @@ begin
     v_before := queen.queue_for_group_v1(v_queue, p_group);
 
     -- 2. Compute the group's own options.
-    v_old := coalesce(queen.group_overrides_v1(v_queue, p_group), '{}');
+    v_old := coalesce(v_queue.group_overrides -> p_group, '{}');
     v_new := case c_mode when 'merge' then v_old else '{}' end;
     for v_spec in select * from queen.queue_options_v1() as spec where c_sent ? spec.option loop
         perform queen.group_option_check_v1(v_spec);
@@ -87,7 +87,7 @@ begin
         'queue', queen.name_plain_v1(p_queue),
         'consumerGroup', p_group,
         'options', queen.group_options_json_v1(v_queue, p_group),
-        'ownOptions', queen.group_own_options_v1(queen.group_overrides_v1(v_queue, p_group)));
+        'ownOptions', queen.group_own_options_v1(v_queue.group_overrides -> p_group));
     weakened := '{}';
     warnings := coalesce(warnings, queen.configure_ignored_v1(p_body, answer -> 'options'))
         || queen.configure_rate_warnings_v1(

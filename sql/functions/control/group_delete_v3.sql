@@ -17,7 +17,7 @@
 --             No push waits. Dead letters stay, and the group's options go.
 -- Raises:     that of reader_group_delete_check_v1
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
---             log_walks, group_options (delete), log_groups (update, delete),
+--             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
 --             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: its label_subscriptions FOR UPDATE ascending by key; those of
@@ -86,8 +86,7 @@ begin
                    from queen.log_groups
                    where log_groups.queue_id = queues.id and log_groups.consumer_group = p_group
                )
-               or queues.has_group_options
-               and queen.group_overrides_v1(queues, p_group) is not null)
+               or queues.group_overrides ? p_group)
         order by queues.id
         for no key update
     );
@@ -101,7 +100,7 @@ begin
     perform queen.reader_group_delete_check_v1(group_row.id) from unnest(v_groups) as group_row;
     perform queen.group_options_store_v1(queues.id, p_group, '{}')
     from queen.queues
-    where queues.id = any (v_queues) and queues.has_group_options;
+    where queues.id = any (v_queues) and queues.group_overrides ? p_group;
     v_large_queues := array(
         select queue.id
         from unnest(v_queues) as queue (id)

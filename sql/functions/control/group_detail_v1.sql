@@ -31,7 +31,7 @@ as $$
         select q.id as queue_id, queen.name_plain_v1(q.name) as queue, p_group = any (q.paused_groups) as paused,
                queen.group_own_json_v1(q, p_group) as own
         from queen.queues q
-        where (p_group = any (q.paused_groups) or q.has_group_options and queen.group_overrides_v1(q, p_group) is not null)
+        where (p_group = any (q.paused_groups) or q.group_overrides ? p_group)
           and queen.scope_has_v1(q.name)
     )
     select coalesce(json_object_agg(queue, queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(

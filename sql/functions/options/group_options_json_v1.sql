@@ -1,8 +1,6 @@
 -- group_options_json_v1: the value in force of each option that a group may set.
 --
 -- Returns:    an object in the form of group_own_options_v1
--- Tables:     those of queue_for_group_v1 (read)
--- Locks:      none
 create or replace function queen.group_options_json_v1(p_queue queen.queues, p_group text)
 returns json
 language plpgsql stable

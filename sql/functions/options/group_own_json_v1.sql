@@ -2,14 +2,14 @@
 --
 -- Returns:    ownOptions, and notSubscribed if it has nothing else in the queue; NULL for any
 --             other group
--- Tables:     group_options, log_groups (read)
+-- Tables:     log_groups (read)
 -- Locks:      none
 create or replace function queen.group_own_json_v1(p_queue queen.queues, p_group text)
 returns json
 language plpgsql stable
 as $$
 declare
-    c_overrides constant jsonb := queen.group_overrides_v1(p_queue, p_group);
+    c_overrides constant jsonb := p_queue.group_overrides -> p_group;
 begin
     if c_overrides is null then
         return null;

@@ -1,6 +1,6 @@
 -- group_own_options_v1: a group's own options as users write them, in the order of the form.
 --
--- Parameters: p_overrides  as in group_options; NULL = none
+-- Parameters: p_overrides  its entry in queues.group_overrides; NULL = none
 -- Returns:    an object. No limit is written false, because null means that a group inherits.
 create or replace function queen.group_own_options_v1(p_overrides jsonb)
 returns json

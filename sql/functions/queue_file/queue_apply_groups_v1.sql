@@ -18,15 +18,15 @@ declare
     v_result record;
 begin
     for v_group in
-        select coalesce(listed.key, stored.consumer_group) as name,
+        select coalesce(listed.key, stored.key) as name,
                coalesce(listed.value, '{}') as options,
-               stored.own_options,
+               queen.group_own_options_v1(stored.value)::jsonb as own_options,
                listed.key is null as is_omitted,
                count(listed.key) over (partition by listed.key) > 1 as is_repeated
         from json_each(p_groups) as listed
-        full join queen.queue_group_options_v1(p_queue) as stored
-            on stored.consumer_group = listed.key
-        order by exists (select from json_each(listed.value) where value::text <> 'null'), name
+        full join jsonb_each(p_queue.group_overrides) as stored on stored.key = listed.key
+        order by exists (select from json_each(listed.value) as own where own.value::text <> 'null'),
+                 name
     loop
         if v_group.is_repeated then
             raise exception '% is given twice',
@@ -34,7 +34,7 @@ begin
                 using errcode = '22023';
         end if;
         perform queen.queue_file_options_v1(p_queue.name, v_group.options::text, v_group.name);
-        continue when v_group.options::jsonb = v_group.own_options::jsonb;
+        continue when v_group.options::jsonb = v_group.own_options;
         begin
             select *
             into v_result
@@ -55,7 +55,7 @@ begin
                 using errcode = '42710';
         end if;
         return query
-        values ('group', v_group.name, v_group.own_options::jsonb::text,
+        values ('group', v_group.name, nullif(v_group.own_options, '{}')::text,
                 nullif(v_result.answer -> 'ownOptions', '{}')::text),
                ('group_audit', v_group.name, array_to_string(v_result.changed, ','), null);
         return query

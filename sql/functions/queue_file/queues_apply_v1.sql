@@ -19,7 +19,7 @@
 --             audit     subject lists the changed options, and old_value the weakened safeguards
 --             group_audit  subject is a group, and old_value lists its changed options
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
--- Tables:     queues, group_options, schedules (insert, update, delete)
+-- Tables:     queues, schedules (insert, update, delete)
 -- Locks, in order: that of readers_turn_v1 if one of the queues is or becomes a reader, the queues'
 --             schedules by (queue, key), new queues by name, the queues FOR UPDATE by id, those of
 --             queue_file_routes_prepare_v1 and configure_v2, new schedules
@@ -102,7 +102,7 @@ begin
             queue_name, c_options[v_index], queue_name <> all (v_existing), p_override, p_admin
         ) as change;
         v_configuring := null;
-        if v_queue.has_group_options or p_groups[v_index] <> '{}' then
+        if v_queue.group_overrides is not null or p_groups[v_index] <> '{}' then
             return query
             select queue_name, change.*, null::queen.schedules as schedule
             from queen.queue_apply_groups_v1(

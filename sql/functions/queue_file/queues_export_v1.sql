@@ -5,7 +5,7 @@
 -- Returns:    for each queue a row with its options and groups, and then one for each schedule.
 --             groups is NULL if no group has options.
 -- Raises:     SQLSTATE 54000 if that is too much for one answer
--- Tables:     queues, group_options, schedules (read)
+-- Tables:     queues, schedules (read)
 -- Locks:      none
 create or replace function queen.queues_export_v1(p_queues text[])
 returns table (queue_name text, options json, groups json, schedule queen.schedules)
@@ -27,9 +27,9 @@ begin
         queue_name := v_queue.name;
         groups := (
             select json_object_agg(
-                own.consumer_group, json_build_object('options', own.own_options)
-                order by own.consumer_group collate "C")
-            from queen.queue_group_options_v1(v_queue) as own
+                own.key, json_build_object('options', queen.group_own_options_v1(own.value))
+                order by own.key collate "C")
+            from jsonb_each(v_queue.group_overrides) as own
         );
         select v_rows + 1 + count(*),
                v_bytes + coalesce(sum(length(s.payload)), 0) + coalesce(length(groups::text), 0)

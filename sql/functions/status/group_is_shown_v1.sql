@@ -2,8 +2,7 @@
 -- a cursor or options. A group that was removed from a large queue keeps its row in log_groups for
 -- a while.
 --
--- Tables:     log_groups, group_options, those of groups_idle_v1, log_active_v1 and
---             cursor_lag_v1 (read)
+-- Tables:     log_groups, those of groups_idle_v1, log_active_v1 and cursor_lag_v1 (read)
 -- Locks:      none
 create or replace function queen.group_is_shown_v1(p_queue queen.queues, p_group text)
 returns boolean
@@ -15,7 +14,7 @@ begin
     select * into v_group from queen.log_group_v1(p_queue.id, p_group);
     if v_group.cursors_from is not null
         or p_group = any (p_queue.paused_groups)
-        or queen.group_overrides_v1(p_queue, p_group) is not null
+        or p_queue.group_overrides ? p_group
     then
         return true;
     elsif v_group.id is null then

@@ -8,7 +8,7 @@
 --             p_count   returns {groups, total} instead of the bare array
 -- Returns:    the answer of GET /api/v1/consumer-groups, as text
 -- Algorithm:  watermarks choose the page; only the page's cursors cost a probe of the segments
--- Tables:     queues, consumer_groups_metadata, group_options, those of groups_idle_v1,
+-- Tables:     queues, consumer_groups_metadata, those of groups_idle_v1,
 --             why_no_worker_v1, cursor_lag_v1, group_reader_json_v1 and group_losses_json_v1 (read)
 -- Locks:      none
 create or replace function queen.groups_list_v2(
@@ -76,11 +76,11 @@ begin
                 union all
                 -- 1d. The groups with options, which may have none either. Job workers join a group
                 -- from the bare list of one queue, and an unused one would run every job again.
-                select own.consumer_group, 0 as cursors, 0 as lagging, 0 as lag,
+                select own.name, 0 as cursors, 0 as lagging, 0 as lag,
                        false as has_consumed, false as rests
-                from queen.group_options as own
-                where own.queue_id = chosen.id
-                  and p_group in ('', own.consumer_group)
+                from queen.queues, jsonb_object_keys(queues.group_overrides) as own (name)
+                where queues.id = chosen.id
+                  and p_group in ('', own.name)
                   and (p_count or p_queue = '' or p_group <> '')
             ) as part
             group by part.consumer_group, chosen.id
@@ -90,7 +90,7 @@ begin
         ) as queue
         where (totals.cursors > 0
                or totals.consumer_group = any (queue.paused_groups)
-               or queen.group_overrides_v1(row(queue.*), totals.consumer_group) is not null)
+               or queue.group_overrides ? totals.consumer_group)
           and (queen.listing_finds_v1(totals.consumer_group, p_search)
                or queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search))
     ),
