@@ -95,7 +95,7 @@ export class QueueModel {
         const cursors = this.cursorsOf(flow.group);
         const counts = countMoves(cursors, ({ log }) => log.start);
         for (const cursor of cursors) cursor.startAnew();
-        Object.assign(flow, { spent: [], expiredUnread: 0 });
+        Object.assign(flow, { spent: [], expiredUnread: 0, own: {} });
         return counts;
     }
 

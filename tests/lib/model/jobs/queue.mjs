@@ -146,7 +146,7 @@ export class JobQueueModel extends QueueModel {
             cursor.rows.dropped.clear();
             Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
         }
-        Object.assign(flow, { spent: [], expiredUnread: 0, isRemoved: true });
+        Object.assign(flow, { spent: [], expiredUnread: 0, own: {}, isRemoved: true });
     }
 
     /* With onlyFailedGroup. If the group has the message open, that row stands for the copy. */
