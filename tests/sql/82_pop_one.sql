@@ -56,5 +56,12 @@ select is((select pg_temp.served(blob, start_idx, take)
 select is((select string_agg(funcname, ' ' order by funcname) from pg_stat_xact_user_functions where funcname ~ '^log_p(op|lain)_'),
           'log_pop_batch_v1 log_pop_one_v1', 'a first delivery does not need the authority');
 
+select pg_temp.push('single', 'p', '{a,b,c,d}'), pg_temp.pop('single', 'w', 3) \g /dev/null
+select queen.transaction_isolate_v1(pg_temp.pid('single'), 'g'), pg_temp.ack('single', 'w', 'a:dlq') \g /dev/null
+select pg_temp.file('single', 'w', 0) \g /dev/null
+select is((select pg_temp.served(blob, start_idx, take)
+           from queen.log_pop_batch_v1('{1}', array[pg_temp.pid('single')], '{g}', '{9}', '{0}', '{w}', '{f}', '{single}')),
+          'b', 'a batch that a transaction has isolated goes on singly behind a dead letter');
+
 select * from finish();
 rollback;

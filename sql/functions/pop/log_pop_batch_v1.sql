@@ -49,7 +49,8 @@ begin
             select claim.rank::int, locked.place, locked.wanted, part.upto, part.name, part.more,
                    plain.lease_seconds, segments.places, autopilot.sizing
             from unnest(p_partition_ids) with ordinality as claim (id, rank)
-            -- 1. Lock each cursor that has no hold, earlier attempt, expiry or due retry.
+            -- 1. Lock each cursor that has no hold, earlier attempt, expiry, single delivery or due
+            --    retry.
             cross join lateral (
                 select candidate.ctid as place,
                        candidate.committed + 1 as wanted,
@@ -63,6 +64,7 @@ begin
                   and hold.reason is null
                   and candidate.attempt_offset is null
                   and candidate.expiries is null
+                  and (candidate.single_offsets @> candidate.committed + 1) is not true
                   and (candidate.jobs_floor < v_now) is not true
                 for update of candidate skip locked
             ) as locked
