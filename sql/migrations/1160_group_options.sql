@@ -1,6 +1,8 @@
 -- commits with the functions
 -- schema.sql describes what is new.
 alter table queen.queues add column group_overrides jsonb;
+-- Every claim reads the column, and would unpack it for each option.
+alter table queen.queues set (toast_tuple_target = 8160);
 create index queues_with_group_options on queen.queues (id) where group_overrides is not null;
 create type queen.options_in_force as (
     lease_time int,

@@ -73,22 +73,22 @@ begin
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, c.jobs_floor < 'infinity' as retries,
                p_budgets[u.claim]::bigint as budget,
                least(p_budgets[u.claim], p_caps[u.rank],
-                     case when queen.retry_is_alone_v1(q, locked.cursor, greatest(c.committed + 1, h.base_offset))
-                               or c.single_offsets @> greatest(c.committed + 1, h.base_offset) then 1 end)::bigint as cap,
+                     case when queen.retry_is_alone_v1(q, locked.cursor, h.wanted)
+                               or c.single_offsets @> h.wanted then 1 end)::bigint as cap,
                least(p_budgets[u.claim],
                      case when p_chosen[u.claim] = 'batch'
                           then queen.paced_batch_v1(locked.cursor) end)::bigint as paced,
                p_workers[u.claim] as worker, p_auto_ack[u.claim] as auto_ack,
                queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]) as lease_seconds, hold.due_upto,
-               greatest(c.committed + 1, h.base_offset) as wanted, h.base_offset as head,
-               seen.place, queen.cursor_attempt_v1(locked.cursor, greatest(c.committed + 1, h.base_offset)) as attempt,
+               h.wanted, h.base_offset as head,
+               seen.place, queen.cursor_attempt_v1(locked.cursor, h.wanted) as attempt,
                case when coalesce(c.batch_end, (c.expiries).head) is not null and not p_auto_ack[u.claim]
                     then queen.lease_expiries_v1(c.expiries, (queen.options_in_force_v1(row(q.*), u.consumer_group)).max_deliveries,
-                                                 greatest(c.committed + 1, h.base_offset),
+                                                 h.wanted,
                                                  c.attempt_offset, c.batch_end,
                                                  case when (c.sizing).alone_upto is null then p_budgets[u.claim] else 1 end) end as expiries,
                case when p_chosen[u.claim] is not null
-                    then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, greatest(c.committed + 1, h.base_offset),
+                    then queen.lease_sizing_v1(locked.cursor, v_now, u.claim, h.wanted,
                                                queen.lease_seconds_v1(row(q.*), u.consumer_group, p_lease_seconds[u.claim]),
                                                queen.batch_dies_whole_v1(row(q.*), u.consumer_group) and not p_auto_ack[u.claim]) end as sizing
         from (
@@ -105,7 +105,10 @@ begin
         cross join lateral (select (locked.cursor).*) as c
         cross join lateral queen.log_partition_v1(u.partition_id) as p
         join queen.queues q on q.id = p.queue_id and q.name = coalesce(p_queues[u.claim], q.name)
-        cross join lateral queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as h
+        cross join lateral ( -- offset 0: or each call sets up `wanted` once for every use
+            select x.base_offset, x.created_at, greatest(c.committed + 1, x.base_offset) as wanted
+            from queen.log_head_v1(p.id, greatest(c.committed + 1, p.log_start)) as x
+            offset 0) as h
         cross join lateral queen.claim_hold_v1(locked.cursor, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
                                                h.created_at) as hold
         where u.nth = 1 and locked.place = seen.place and hold.reason is null and u.claim <> all (v_retried)
@@ -169,7 +172,7 @@ begin
     from served s
     where case when s.answer > c_most then s.before = 0
                when s.auto_ack then queen.log_auto_ack_check_v1(s.blob) else true end;
-    if p_queues is null then
+    if p_queues is null or found and cardinality(p_queues) = 1 then -- a claim that was served has no limit
         return;
     end if;
     -- Asking for each group is dearer, so it follows only if one has options.
