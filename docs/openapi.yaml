@@ -3216,6 +3216,7 @@ paths:
                         group: {type: string}
                         consumed: {type: boolean}
                         reader: {$ref: '#/components/schemas/GroupReader'}
+                        ownOptions: {$ref: '#/components/schemas/GroupOptions', description: They override queueConfig.}
                         state: {type: string, enum: [ready, running, retrying, cancelled], description: Present if the group has it open or cancelled as a job or retry.}
                         attempts: {type: integer}
                         lastError: {type: string}

@@ -46,12 +46,12 @@ as $$
         limit 1) as s on true
     cross join lateral queen.message_rows_v1(p.id, s.off, g.group_ids, g.positions, g.queue_mode_id) as r
     cross join lateral (
-        select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
+        select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
                    'name', c.consumer_group, 'group', c.consumer_group, 'consumed', coalesce(t.state = 'completed', c.committed >= s.off),
                    'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
                        when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
                    case when t.state <> 'completed' then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
-                   queen.group_reader_json_v1(q.id, c.consumer_group))
+                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(q, c.consumer_group))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
                    filter (where (t.error)."offset" = s.off))::text as errors

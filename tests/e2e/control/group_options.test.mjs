@@ -177,6 +177,38 @@ describe('a group with options of its own', () => {
         }
     });
 
+    it("is shown on a message, beside the queue's values", async () => {
+        const queue = await newQueue();
+        await push(queue, 'a');
+        await configure(queue, OWN);
+        let partitionId;
+        for (const consumerGroup of ['audit', 'billing']) {
+            const parameters = { consumerGroup, subscriptionMode: 'all' };
+            [{ partitionId }] = (await c.queen.pop(queue, parameters, service)).json.messages;
+        }
+        const { queueConfig, consumerGroups } = await read(`/api/v1/messages/${partitionId}/a`);
+        assert.equal(queueConfig.retryLimit, 3);
+        assert.deepEqual(
+            consumerGroups.map((group) => group.ownOptions),
+            [undefined, OWN],
+        );
+    });
+
+    it('may have any name, also in a queue file', async () => {
+        const [queue, copy] = [await newQueue({ leaseTime: 1 }), unique()];
+        const names = ['0', '-1', 'null', 'lease_time', '__proto__', 'a/b "c" {é},\\', '$.*'];
+        const expected = names.map((name, place) => [name, { leaseTime: 100 + place }]);
+        await push(queue, 'a');
+        for (const [group, options] of expected) {
+            await configure(queue, options, { group });
+            assert.deepEqual((await read(routeOf(queue, group))).options.leaseTime, options.leaseTime);
+        }
+        await apply({ [copy]: (await read(`/api/v1/export?queue=${queue}`)).queues[queue] });
+        assert.deepEqual(await optionsByGroup(copy), Object.fromEntries(expected));
+        await remove(routeOf(copy, '0'));
+        assert.deepEqual(await optionsByGroup(copy), Object.fromEntries(expected.slice(1)));
+    });
+
     it('still chooses its start at its first pop', async () => {
         const queue = await newQueue();
         await push(queue, 'a');
