@@ -8,7 +8,7 @@ import { checkout } from '../lib/instance.mjs';
 // These show or change the options of a queue itself.
 const MEAN_THE_QUEUE = [
     'configure_rate_warnings_v1', 'message_detail_v1', 'options_in_force_v1', 'queue_limits_changed_v1', 'queues_list_v2', 'queues_with_caps_v1',
-    'sqs_queue_attributes_v1', 'sqs_queue_options_v1', 'sqs_queue_set_up_v1', 'status_queue_v1', 'why_queue_v1',
+    'sqs_queue_options_v1', 'sqs_queue_set_up_v1', 'status_queue_v1', 'why_queue_v1',
 ];
 
 const read = (/** @type {string[]} */ ...names) => fs.readFileSync(path.join(checkout, 'sql', ...names), 'utf8').replace(/--.*/g, '');

@@ -10,6 +10,7 @@ as $$
 declare
     c_stored constant jsonb := p_queue.sqs -> 'attributes';
     c_fifo constant boolean := queen.sqs_is_fifo_v1(p_queue);
+    c_seconds constant int := (queen.options_in_force_v1(p_queue, '__QUEUE_MODE__')).lease_time;
 begin
     return jsonb_strip_nulls(
         (
@@ -19,8 +20,8 @@ begin
         )
             || jsonb_build_object(
                 'VisibilityTimeout', case
-                    when p_queue.lease_time = 1 and c_stored ? 'VisibilityTimeout' then 0
-                    else p_queue.lease_time
+                    when c_seconds = 1 and c_stored ? 'VisibilityTimeout' then 0
+                    else c_seconds
                 end::text,
                 'MessageRetentionPeriod', least(
                     nullif(p_queue.retention_seconds * p_queue.retention_enabled::int, 0),

@@ -4,8 +4,9 @@
 -- Parameters: p_untag  an array of keys
 --             p_admin  as of configure_v2
 -- Returns:    as configure_v2
+-- Algorithm:  a VisibilityTimeout replaces the default group's own leaseTime, which would hide it.
 -- Raises:     22Q01 to 22Q05, 22L01
--- Tables:     queues (update), those of configure_v2
+-- Tables:     queues (update), those of configure_v2 and group_options_store_v1
 -- Locks:      the queues row FOR UPDATE
 create or replace function queen.sqs_queue_change_v1(
     p_queue text,
@@ -21,7 +22,9 @@ create or replace function queen.sqs_queue_change_v1(
 language plpgsql
 as $$
 declare
+    c_group constant text := '__QUEUE_MODE__';
     v_queue queen.queues;
+    v_replaces_own boolean;
     v_options jsonb;
     v_cached text; -- what workers may remember
 begin
@@ -39,20 +42,30 @@ begin
         queen.sqs_attributes_given_v1(p_attributes, queen.sqs_is_fifo_v1(v_queue)),
         (coalesce(v_queue.sqs -> 'tags', '{}') || p_tags)
             - array(select jsonb_array_elements_text(p_untag)));
+    v_replaces_own :=
+        p_attributes ? 'VisibilityTimeout' and v_queue.group_overrides -> c_group ? 'lease_time';
+    if v_replaces_own then
+        perform queen.group_options_store_v1(
+            v_queue.id, c_group, (v_queue.group_overrides -> c_group) - 'lease_time');
+    end if;
     select *
     into answer, warnings, changed, weakened
     from queen.configure_v2(
         p_queue, jsonb_build_object('options', v_options), p_admin, p_literal => true);
     if v_queue.protected
-        and exists (
-            select
-            from jsonb_each(v_options) as o
-            where o.value <> coalesce(answer -> 'options' -> o.key, 'null')
-        )
+        and (v_replaces_own
+             or exists (
+                 select
+                 from jsonb_each(v_options) as o
+                 where o.value <> coalesce(answer -> 'options' -> o.key, 'null')
+             ))
     then
         raise exception 'the queue is protected; an admin can change it with queenctl '
             'configure --override'
             using errcode = '22Q04';
+    end if;
+    if v_replaces_own then
+        changed := array_remove(changed, 'leaseTime') || 'leaseTime'::text;
     end if;
     perform queen.queue_change_add_v1(p_queue)
     from queen.sqs_queue_find_v1(p_queue) as f

@@ -47,6 +47,20 @@ describe('queues over SQS', { concurrency: true }, () => {
         await refused('GetQueueAttributes', { QueueUrl: queue.QueueUrl, AttributeNames: 'All' }, 'InvalidParameterValue', /AttributeNames must be an array/);
     });
 
+    it('VisibilityTimeout is the leaseTime that applies to the default group', async () => {
+        const queue = await c.sqs.create(), { name, QueueUrl } = queue;
+        await c.queen.post(`/api/v1/consumer-groups/__QUEUE_MODE__/queues/${name}/configure`, { options: { leaseTime: 77, retryLimit: 9 } });
+        await c.sqs.ok('TagQueue', { QueueUrl, Tags: { a: '1' } });
+        assert.deepEqual(await attributes(queue, 'VisibilityTimeout'), { VisibilityTimeout: '77' });
+        await configure(queue, { protected: true });
+        const set = { QueueUrl, Attributes: { VisibilityTimeout: '30' } };
+        assert.match((await c.sqs.call('SetQueueAttributes', set)).text, /protected/);
+        await configure(queue, { protected: false }, { override: true });
+        await c.sqs.ok('SetQueueAttributes', set);
+        assert.deepEqual(await attributes(queue, 'VisibilityTimeout'), set.Attributes);
+        assert.deepEqual((await stored(name)).json.groupOptions, { __QUEUE_MODE__: { retryLimit: 9 } });
+    });
+
     it('a FIFO queue is ordered, and its delay is delayedProcessing', async () => {
         const given = { ...FIFO, DelaySeconds: '7', ContentBasedDeduplication: 'true', DeduplicationScope: 'messageGroup', FifoThroughputLimit: 'perMessageGroupId' };
         const queue = await c.sqs.create(given);
