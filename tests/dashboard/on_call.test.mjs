@@ -107,6 +107,19 @@ describe('dashboard on call', () => {
         await takeSoon('loop', ['innocent'], three);
     });
 
+    it('sets maxDeliveries on a crashing group that has turned it off', async () => {
+        await queen.configure('own-loop', { maxDeliveries: 50 });
+        await queen.post('/api/v1/consumer-groups/billing/queues/own-loop/configure', { options: { maxDeliveries: 0 } });
+        await queen.push('own-loop', ['poison']);
+        for (let crashes = 0; crashes < 4; crashes++) await expire(await takeSoon('own-loop', ['poison'], BILLING));
+        await ui.visit('queue', { queue: 'own-loop' });
+        await ui.press('Set maxDeliveries');
+        await ui.confirm('only to this group', 'Save', 'Saved');
+        const stored = await api('resources/queues/own-loop');
+        assert.deepEqual([stored.options.maxDeliveries, stored.groupOptions], [50, { billing: { maxDeliveries: 2 } }]);
+        await queen.request('DELETE', '/api/v1/resources/queues/own-loop');
+    });
+
     it('says that ending the last delivery makes a dead letter', async () => {
         await queen.configure('last', { maxDeliveries: 1 });
         await queen.push('last', ['a']);

@@ -92,12 +92,13 @@ export async function editOptions(queue, part) {
     });
 }
 
-/** @param {string} queue @param {string} group */
-export async function editGroupOptions(queue, group) {
+/** @param {string} queue @param {string} group
+ * @param {{names: string[], proposed: Record<string, unknown>}} [part] narrows the form to one task */
+export async function editGroupOptions(queue, group, part) {
     const [described, stored] = await Promise.all([describeOptions(), loadQueue(queue)]);
     const inherited = described.filter(({ perGroup }) => perGroup)
         .map((option) => ({ ...option, default: stored.options[option.name] ?? option.default, inherits: true }));
-    const { element, changes } = optionFields(inherited, ownOptionsOf(stored, group) ?? {});
+    const { element, changes } = optionFields(inherited, ownOptionsOf(stored, group) ?? {}, part);
     askToConfigure(queue, stored.options, {
         title: `Options of ${groupPhrase(group)} in ${queue}`,
         body: [el('p', '', "A value applies only to this group. An empty field inherits the queue's value."), element],
@@ -129,14 +130,18 @@ export const editSources = (queue) => editOptions(queue, {
     names: ['from', 'where', 'partitionBy', 'start', 'dedupBy'],
 });
 
+const DELIVERY_LIMIT = { names: ['maxDeliveries'], proposed: { maxDeliveries: 2 } };
+
+/** @param {string} queue @param {string} group */
+export const setOwnMaxDeliveries = (queue, group) => editGroupOptions(queue, group, DELIVERY_LIMIT);
+
 /** @param {string} queue */
 export const setMaxDeliveries = (queue) => editOptions(queue, {
     title: 'Delivery limit',
     purpose: 'After this many expired leases, the batch is delivered one message at a time. A message whose own leases expire as often '
         + 'becomes a dead letter, or is dropped if dead letters are off. '
         + 'This applies to every group without a limit of its own, and a slow consumer counts like a crashed one.',
-    names: ['maxDeliveries'],
-    proposed: { maxDeliveries: 2 },
+    ...DELIVERY_LIMIT,
 });
 
 /** Whether a job queue still has the spread that 0.4.0 gave it. @param {Api.Queue['options']} options */

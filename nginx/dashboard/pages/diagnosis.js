@@ -1,7 +1,7 @@
 // A queue's Diagnosis tab: a card for each cause that keeps partitions from moving, with the remedies.
 import { seek } from '../actions/group.js';
 import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
-import { mayConfigure, setMaxDeliveries } from '../actions/options.js';
+import { mayConfigure, setMaxDeliveries, setOwnMaxDeliveries } from '../actions/options.js';
 import { currentAddress } from '../core/address.js';
 import { get, path } from '../core/api.js';
 import { groupBy } from '../core/findings.js';
@@ -29,10 +29,10 @@ function remedies({ queue, why, configurable }, cursor) {
     const seekButton = jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition));
     if (cursor.reader !== undefined) return buttons(readerLink(cursor), seekButton);
     const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
-    const inheritsLimit = why.groups.find(({ name }) => name === cursor.consumerGroup)?.ownOptions?.maxDeliveries === undefined;
+    const ownLimit = why.groups.find(({ name }) => name === cursor.consumerGroup)?.ownOptions?.maxDeliveries;
     return buttons(
-        configurable && cursor.state === 'crash_loop' && inheritsLimit && !why.maxDeliveries
-            && action('Set maxDeliveries', () => setMaxDeliveries(queue), 'primary'),
+        configurable && cursor.state === 'crash_loop' && !(ownLimit ?? why.maxDeliveries)
+            && action('Set maxDeliveries', () => (ownLimit === undefined ? setMaxDeliveries(queue) : setOwnMaxDeliveries(queue, cursor.consumerGroup)), 'primary'),
         id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
         seekButton);
