@@ -47,7 +47,8 @@ select is((select string_agg(retention_type || ' ' || s, ', ' order by retention
 select is(queen.log_retention_completed_v1(10, 100), 0::bigint, 'nobody has consumed: nothing');
 select is(pg_temp.pop('done', 'w1', 1), 'p:a', 'one group takes a');
 select is(pg_temp.ack('done', 'w1', 'a:completed'), 'done released acked=1', 'and acks it');
-select is(queen.log_retention_completed_v1(10, 100), 1::bigint, 'consumed by the only group');
+select queen.group_configure_v1('done', 'h', '{"options": {"retryLimit": 9}}', false) \g /dev/null
+select is(queen.log_retention_completed_v1(10, 100), 1::bigint, 'consumed by the only group; one that has only options holds nothing');
 select is(pg_temp.kept('done'), '1 2', 'the first segment is gone');
 select is(pg_temp.pop('done', 'w2', 1, 1, 'h'), 'p:b', 'another group starts behind the gap');
 select is(pg_temp.pop('done', 'w3', 10), 'p:b,c,d', 'the first goes on');

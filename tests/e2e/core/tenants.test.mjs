@@ -154,6 +154,9 @@ describe('tenants', () => {
     it('lists tenants and deletes one with queenctl', async () => {
         const w = await populate(tenant());
         const list = async () => JSON.parse(await c.instance.queenctl('tenant', 'list', '--json'));
+        const groupOptions = async (who) => (await who.ok('GET', `/api/v1/resources/queues/${w.queue}`)).groupOptions;
+        await w.ok('POST', `/api/v1/consumer-groups/g/queues/${w.queue}/configure`, { options: { retryLimit: 7 } });
+        assert.deepEqual([await groupOptions(w), await groupOptions(named)], [{ g: { retryLimit: 7 } }, undefined]);
         const all = await list();
         assert.match(await c.instance.queenctl('tenant', 'list'), new RegExp(`^${w.id} +2 +3 +3 +2 +1 +1$`, 'm'));
         assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /deleted/);
@@ -163,6 +166,7 @@ describe('tenants', () => {
         await assert.rejects(c.instance.queenctl('tenant', 'delete', DEFAULT), /default tenant cannot be deleted/);
         await assert.rejects(c.instance.queenctl('tenant', 'delete', 'acme'), /must be a UUID/);
         await assertApart('GET api/v1/messages', await populate(tenant(w.id)), [w]);
+        assert.equal(await groupOptions(w), undefined);
     });
 
     it('shows only the default tenant once tenancy is off', async () => {
