@@ -19,7 +19,7 @@ const companyOf = (cursor) => cursor.queue.cursorsOf(cursor.group).filter((other
  * @param {Cursor} cursor
  */
 export function mayBeJudged(cursor) {
-    const { maxDeliveries } = cursor.queue.options;
+    const { maxDeliveries } = cursor.flow.options;
     const judged = maxDeliveries > 1 && cursor.state === 'ready' && cursor.batch !== null && cursor.expiries.alone + 1 >= maxDeliveries;
     if (judged && companyOf(cursor).some(({ next, log }) => next < log.start)) throw new Unspecified('company whose messages were deleted');
     return judged;
@@ -31,7 +31,7 @@ export function mayBeJudged(cursor) {
  */
 export function reprieve(cursor) {
     const { queue, flow, expiries: { reprieves } } = cursor;
-    if (queue.options.maxDeliveries === 1) return false;
+    if (flow.options.maxDeliveries === 1) return false;
     const followsCrash = flow.crashedAt > cursor.changedAt;
     const hadCompany = followsCrash || companyOf(cursor).length > 0;
     if (reprieves > 0 ? hadCompany || reprieves === MOST_REPRIEVES : hadCompany && !followsCrash) flow.crashedAt = queue.nextEvent();

@@ -112,7 +112,7 @@ export class Rows {
     deliver(row, lease, alone = true) {
         if (row.leased) this.queue.saw(`expired: ${row.alone ? 'alone' : 'with others'}`);
         if (!lease.autoAck && this.exhausted.includes(row)) { // the server has found that it had company
-            if (this.queue.options.maxDeliveries === 1 || row.reprieves === MOST_REPRIEVES) return { offset: row.offset, id: 'a dead letter' };
+            if (this.cursor.flow.options.maxDeliveries === 1 || row.reprieves === MOST_REPRIEVES) return { offset: row.offset, id: 'a dead letter' };
             Object.assign(row, { reprieves: row.reprieves + 1, judgedAt: row.expiries + (row.leased && row.alone) + 1 });
         }
         this.record(row);
