@@ -25,8 +25,9 @@ begin
                count(listed.key) over (partition by listed.key) > 1 as is_repeated
         from json_each(p_groups) as listed
         full join jsonb_each(p_queue.group_overrides) as stored on stored.key = listed.key
-        order by exists (select from json_each(listed.value) as own where own.value::text <> 'null'),
-                 name
+        order by
+            exists (select from json_each(listed.value) as own where own.value::text <> 'null'),
+            name
     loop
         if v_group.is_repeated then
             raise exception '% is given twice',
