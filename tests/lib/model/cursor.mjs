@@ -182,7 +182,7 @@ export class Cursor {
                 this.queue.saw(`retry: exhausted and ${deadLetterQueue ? 'dead-lettered' : 'dropped'}`);
                 return this.#giveUp(offset, deadLetterQueue);
             }
-            this.failures = { count: used + 1, offset, pausedUntil: this.queue.now + this.#pause(used) };
+            this.failures = { count: used + 1, offset, isNoted: this.isOfJobQueue, pausedUntil: this.queue.now + this.#pause(used) };
             if (this.isOfJobQueue && offset === this.next && offset > this.lastBatch?.from) this.lastBatch = { ...this.lastBatch, from: offset, attempt: 1 };
             this.lastPauseEnd = this.failures.pausedUntil;
             this.forgetDeletedFailure();

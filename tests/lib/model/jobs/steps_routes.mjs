@@ -51,6 +51,8 @@ function offsetToSend({ cursor, id, offset }) {
 /* change: what the call does to the model. */
 async function act(t, action, job, change, { status = 200, running } = {}) {
     const { cursor, id, state } = job, offset = offsetToSend(job);
+    const isNoted = job.isPausing && cursor.failures.isNoted && job.offset === cursor.failures.offset;
+    if (job.isPausing && !isNoted && cursor.log.isOld(job.offset)) throw new Unspecified('an old retry whose hash its cursor has not noted');
     if (status === 200) change(t, [job]);
     const answer = await t.request('POST', `${jobsPath(t)}/${id}/${action}`, { consumerGroup: cursor.group, running, offset });
     t.expect(`${action} ${state} ${id}@${offset ?? ''} of ${cursor.name}`, answer.status, status);
