@@ -74,9 +74,9 @@ static void why_print_own_options(struct arena *arena, struct json_value group)
     struct json_value key, value;
     struct json_iter own = json_iterate(answer_get(group, "ownOptions"));
     while (json_next_member(&own, &key, &value))
-        list = answer_format(arena, "%s %s=%s", list,
-                             arena_cstr(arena, json_string_bytes(key, arena)),
-                             answer_compact(arena, value));
+        list =
+            answer_format(arena, "%s %s=%s", list, arena_cstr(arena, json_string_bytes(key, arena)),
+                          answer_compact(arena, value));
     terminal_print("%s has options of its own:%s", why_subject(arena, group), list);
 }
 
