@@ -184,8 +184,14 @@ begin
                 when acked.open then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            released_leased_at = consumer.lease_acquired_at,
-            released_head = consumer.attempt_offset,
+            released_leased_at = case
+                when acked.open then consumer.released_leased_at
+                else consumer.lease_acquired_at
+            end,
+            released_head = case
+                when acked.open then consumer.released_head
+                else consumer.attempt_offset
+            end,
             completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), acked.upto),
             last_error = queen.nack_error_v1(consumer.last_error, acked.upto),
             generation = greatest(consumer.generation, consumer.total_consumed / 32),
