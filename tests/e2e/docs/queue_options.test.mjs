@@ -84,7 +84,7 @@ describe('the table of queue options', () => {
         await c.queen.configure(configured);
         await c.queen.push(pushed, ['a']);
         assert.deepEqual(await stored(configured), defaults);
-        assert.deepEqual(await stored(pushed), { ...defaults, leaseTime: 60 });
+        assert.deepEqual(await stored(pushed), { ...defaults, leaseTime: 60, namespace: pushed });
     });
 
     it('has the values that apply while an option is unset', async () => {
