@@ -121,7 +121,7 @@ begin
                 end if;
                 "offset" := v_next;
                 lease_seconds := queen.lease_seconds_v1(
-                p_queue, p_cursor.consumer_group, p_pops.lease_seconds[claim]);
+                    p_queue, p_cursor.consumer_group, p_pops.lease_seconds[claim]);
                 base_offset := v_segment.base_offset;
                 created_at := v_segment.created_at;
                 if v_size > p_pops.most_bytes then
@@ -191,7 +191,7 @@ begin
                    ) as hashes
             from (
                 select queen.lease_seconds_v1(
-                p_queue, p_cursor.consumer_group, p_pops.lease_seconds[run.claim]) as seconds
+                    p_queue, p_cursor.consumer_group, p_pops.lease_seconds[run.claim]) as seconds
             ) as duration
             offset 0
         ) as lease

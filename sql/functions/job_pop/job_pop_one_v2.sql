@@ -252,8 +252,8 @@ begin
                    when job_offset = stored.first then stored.last
                end as run_end,
                substr(stored.hashes, 16 * (job_offset - stored.first)::int + 1, 16) as hash,
-               queen.lease_seconds_v1(v_queue, p_group, p_pops.lease_seconds[taker.claim])
-                       as seconds
+               queen.lease_seconds_v1(
+                   v_queue, p_group, p_pops.lease_seconds[taker.claim]) as seconds
         from stored,
              generate_series(stored.first, stored.last) as job_offset,
              lateral (select v_served + (job_offset - v_first)::int / c_width + 1 as claim) as taker
