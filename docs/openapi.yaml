@@ -5151,7 +5151,7 @@ paths:
               properties:
                 query_id: {type: string, format: uuid}
                 consumer_group: {$ref: '#/components/schemas/Name'}
-                partition_ids: {type: array, maxItems: 1000, items: {type: string}, description: As a pop gives them. The answer repeats each as it was sent.}
+                partition_ids: {type: array, maxItems: 1000, items: {type: string}, description: 'UUIDs, or the 19 digits of a framed pop. The answer repeats each as it was sent.'}
                 consumer: {$ref: '#/components/schemas/Consumer'}
                 lease_seconds: {type: integer, minimum: 1, maximum: 86400, description: The default is 30.}
       responses:
@@ -7137,7 +7137,7 @@ components:
       properties:
         leaseTime: {type: [integer, 'null'], format: int32}
         maxConcurrency: {type: [integer, 'null'], minimum: 0, maximum: 1000000}
-        rateLimit: {description: 'A RateLimit, or false for no limit.'}
+        rateLimit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {const: false}, {type: 'null'}], description: 'With false, the group has no limit.'}
         retryLimit: {type: [integer, 'null'], format: int32}
         retryMode: {type: [string, 'null'], enum: [inOrder, later, null]}
         retryScope: {type: [string, 'null'], enum: [batch, message, null]}

@@ -46,6 +46,8 @@ const BEYOND_SCHEMA = [
     'schedule .*: queue is empty', 'flow needs a job queue', 'expectedOffset needs a partition', 'needs an expectedOffset', 'previousTs has no record', 'previousTs belongs in', 'partitionId and expectedPartitionId differ', 'the queue has the option spread',
     // The grammar of conditions, the other queues that a reader names, and the options that need from
     'bad_where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
+    // Definitions share the schema of a queue file, and only a framed pop can supply a partition's number
+    'groups belong in POST', 'each of partition_ids must be a partitionId',
     // One query parameter depends on another
     'more than ten years apart', 'points between from and to', 'namespace or task is required', 'header or text is required',
     'conflation requires', 'onlyFailedGroup', 'timers_count_page_parameters', 'timers_count_prefix_required',
