@@ -126,7 +126,11 @@ describe('push from SQL', () => {
         for (const round of [1, 2, 3]) {
             await c.instance.psql(`select queen.push_as('${tenant}', '${queue}', 'p', '${round}', 'x', delay_seconds => 0.2)`);
             if (held) await c.queen.post('/api/v1/ack', ackOf(held, 'completed'), asTenant);
-            [held] = (await c.queen.pop(queue, { wait: true, timeout: 20000 }, asTenant)).json.messages;
+            // No long poll: a keeper that has just restarted may not know of it, and here no fallback follows.
+            held = await until(async () => {
+                const answer = await c.queen.pop(queue, {}, asTenant);
+                return answer.status === 200 && answer.json.messages[0];
+            }, `the message of round ${round}`);
             assert.equal(held.data, round);
         }
     });
