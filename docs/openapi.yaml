@@ -1768,6 +1768,7 @@ paths:
                         skippedIfRemoved: {type: integer}
                         removalExact: {type: boolean, description: False if redeliveredIfRemoved is an upper bound.}
                         ownOptions: {type: object, description: 'The options in which the group differs from its queue, if it has any.'}
+                        notSubscribed: {$ref: '#/components/schemas/NotSubscribed'}
                   total: {type: integer}
                   causes:
                     type: array

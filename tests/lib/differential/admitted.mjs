@@ -43,7 +43,7 @@ export const ADMITTED = [
             ]),
             { do: 'pop', queue: 'q', partition: 'p', batch: 1 },
         ],
-        patches: [['suspect_is_reprieved_v1', /::int\) = 1/, '::int) >= 1']],
+        patches: [['suspect_is_reprieved_v1', /consumer_group\) = 1/, 'consumer_group) >= 1']],
     },
     {
         changelog: 'A bulk replay leaves the dead letters of a removed group',
