@@ -13,7 +13,7 @@ export const closeSqsQueue = (server, queue, seconds) =>
 
 /* A VisibilityTimeout of 0 is stored with a lease of one second, which a slow receive can outlast. This queue keeps the 0 with a lease of an hour. */
 export async function lengthenZeroVisibilityLease(server, queue) {
-    await patchFunction(server, 'sqs_queue_attributes_v1', /p_queue\.lease_time\s+=\s+1\b/, (isOne) => `(${isOne} or p_queue.name = ${literal(queue)})`);
+    await patchFunction(server, 'sqs_queue_attributes_v1', /c_seconds\s+=\s+1\b/, (isOne) => `(${isOne} or p_queue.name = ${literal(queue)})`);
     await server.psql(`update queen.queues set lease_time = 3600 where name = ${literal(queue)}`);
 }
 
