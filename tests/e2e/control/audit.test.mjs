@@ -27,7 +27,7 @@ const audited = {
     'POST api/v1/definitions': () => [`${V1}/definitions`, { queues: { defined: {} } }, { message: 'queue.configure', count: '11', queue: 'defined' }],
     'POST api/v1/workers/:/definitions': () => [`${V1}/workers/w/definitions`, { queues: { worked: {} } }, { message: 'queue.configure', count: '11', queue: 'worked', worker_id: 'w' }],
     'POST api/v1/definitions/create': () => [`${V1}/definitions/create`, { queues: { used: {} } }, { message: 'queue.configure', count: '11', queue: 'used' }],
-    'POST api/v1/apply': () => [`${V1}/apply`, { queues: { fresh: { options: { retryLimit: 9 } } } }, { message: 'queue.configure', count: '2', queue: 'fresh' }],
+    'POST api/v1/apply': () => [`${V1}/apply`, { queues: { fresh: { options: { retryLimit: 9 } } } }, { message: 'queue.configure', count: '3', queue: 'fresh' }],
     'DELETE api/v1/resources/queues/:': () => [`${V1}/resources/queues/${QUEUE}`, undefined, { message: 'queue.delete', count: '3', queue: QUEUE, timers: '2' }],
     'DELETE api/v1/queues/:/clear': (w) => [`${V1}/queues/${QUEUE}/clear?partition=${w.mark}`, undefined,
         { message: 'queue.clear', count: '3', queue: QUEUE, partition: w.mark }],
