@@ -35,7 +35,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
          released_worker, released_from, released_end, released_upto, released_signal,
-         released_offset)
+         released_offset, released_leased_at, released_head)
             = (
                 select *
                 from queen.cursor_released_v1(
@@ -50,8 +50,6 @@ begin
         completed = c.completed + queen.cursor_completes_v1(p_row, p_row.committed + c_completed),
         consumption = p_row.consumption,
         failed_offset = p_row.failed_offset,
-        released_leased_at = c.lease_acquired_at,
-        released_head = c.attempt_offset,
         last_error = queen.nack_error_v1(p_row.last_error, p_new),
         shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_row.partition_id

@@ -161,7 +161,7 @@ begin
         set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
              committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
              released_worker, released_from, released_end, released_upto, released_signal,
-             released_offset)
+             released_offset, released_leased_at, released_head)
                 = (
                     select *
                     from queen.cursor_released_v1(
@@ -177,20 +177,13 @@ begin
                            consumer.total_consumed + acked.upto - consumer.committed,
                            consumer.released_worker, consumer.released_from, consumer.released_end,
                            consumer.released_upto, consumer.released_signal,
-                           consumer.released_offset
+                           consumer.released_offset, consumer.released_leased_at,
+                           consumer.released_head
                     where acked.open
                 ),
             last_change = case
                 when acked.open then consumer.last_change
                 else nextval('queen.log_cursor_changes')
-            end,
-            released_leased_at = case
-                when acked.open then consumer.released_leased_at
-                else consumer.lease_acquired_at
-            end,
-            released_head = case
-                when acked.open then consumer.released_head
-                else consumer.attempt_offset
             end,
             completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), acked.upto),
             last_error = queen.nack_error_v1(consumer.last_error, acked.upto),

@@ -172,7 +172,7 @@ begin
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, total_consumed,
          released_worker, released_from, released_end, released_upto, released_signal,
-         released_offset)
+         released_offset, released_leased_at, released_head)
             = (
                 select *
                 from queen.cursor_released_v1(

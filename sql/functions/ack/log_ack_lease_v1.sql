@@ -52,7 +52,7 @@ begin
         set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
              attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
              released_worker, released_from, released_end, released_upto, released_signal,
-             released_offset)
+             released_offset, released_leased_at, released_head)
                 = (
                     select *
                     from queen.cursor_acked_v1(
@@ -63,8 +63,6 @@ begin
                 when ack.upto < consumer.batch_end then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            released_leased_at = consumer.lease_acquired_at,
-            released_head = consumer.attempt_offset,
             completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), ack.upto),
             last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
             generation = greatest(consumer.generation, consumer.total_consumed / 32),

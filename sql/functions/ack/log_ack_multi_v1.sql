@@ -43,12 +43,10 @@ begin
             update queen.log_consumers c
             set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
                  batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from,
-                 released_end, released_upto, released_signal, released_offset)
+                 released_end, released_upto, released_signal, released_offset, released_leased_at, released_head)
                 = (select * from queen.cursor_released_v1(row(c.*), v_now, i.worker, coalesce(c.attempt_offset, c.committed + 1),
                                                           i.upto, i.count)),
                 last_change = nextval('queen.log_cursor_changes'),
-                released_leased_at = c.lease_acquired_at,
-                released_head = c.attempt_offset,
                 completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
                 last_error = queen.nack_error_v1(c.last_error, i.upto),
                 shelved = queen.log_unshelve_v1(row(c.*))

@@ -39,7 +39,7 @@ begin
         set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
              attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
              released_worker, released_from, released_end, released_upto, released_signal,
-             released_offset)
+             released_offset, released_leased_at, released_head)
                 = (
                     select *
                     from queen.cursor_acked_v1(row(c.*), v_now, i.upto, p_counts[i.ord], null, null)
@@ -48,8 +48,6 @@ begin
                 when i.upto < c.batch_end then c.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            released_leased_at = c.lease_acquired_at,
-            released_head = c.attempt_offset,
             completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
             last_error = queen.nack_error_v1(c.last_error, i.upto),
             generation = greatest(c.generation, c.total_consumed / 32),

@@ -61,7 +61,7 @@ begin
     update queen.log_consumers c
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at, committed,
          batch_retry_count, attempt_offset, attempt_count, total_consumed, released_worker, released_from, released_end,
-         released_upto, released_signal, released_offset)
+         released_upto, released_signal, released_offset, released_leased_at, released_head)
         = (select * from queen.cursor_released_v1(v_row, v_now, p_worker, coalesce(c.handoff_from, c.committed + 1),
                                                   p_off, 1, 'dlq', p_off)),
         last_change = nextval('queen.log_cursor_changes'),

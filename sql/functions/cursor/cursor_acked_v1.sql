@@ -32,7 +32,9 @@ returns table (
     released_end bigint,
     released_upto bigint,
     released_signal text,
-    released_offset bigint
+    released_offset bigint,
+    released_leased_at timestamptz,
+    released_head bigint
 )
 language sql stable
 as $$
@@ -41,7 +43,7 @@ as $$
            p_cursor.attempt_count, p_cursor.handoff_from, p_now,
            p_cursor.batch_retry_count, p_cursor.released_worker, p_cursor.released_from,
            p_cursor.released_end, p_cursor.released_upto, p_cursor.released_signal,
-           p_cursor.released_offset
+           p_cursor.released_offset, p_cursor.released_leased_at, p_cursor.released_head
     where p_upto < p_cursor.batch_end
     union all
     select p_upto, p_cursor.total_consumed + p_count,
@@ -52,6 +54,6 @@ as $$
            case when p_next_seconds is not null then p_upto + 1 end,
            (p_next_seconds is not null)::int, null, p_now, 0, p_cursor.worker_id,
            greatest(p_cursor.attempt_offset, p_cursor.committed + 1),
-           p_upto, p_upto, null, null
+           p_upto, p_upto, null, null, p_cursor.lease_acquired_at, p_cursor.attempt_offset
     where p_upto = p_cursor.batch_end;
 $$;

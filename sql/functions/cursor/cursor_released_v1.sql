@@ -8,7 +8,8 @@
 --                 completed
 -- Algorithm:  retries and attempts count on until the batch is completed or the failing message is
 --             gone.
---             The released_* columns record the ack, so that a repeat gets the same answer.
+--             The released_* columns record the ack, so that a repeat gets the same answer,
+--             and why can measure the consumer's pace.
 create or replace function queen.cursor_released_v1(
     p_cursor queen.log_consumers,
     p_at timestamptz,
@@ -36,7 +37,9 @@ returns table (
     released_end bigint,
     released_upto bigint,
     released_signal text,
-    released_offset bigint
+    released_offset bigint,
+    released_leased_at timestamptz,
+    released_head bigint
 )
 language sql immutable
 as $$
@@ -46,7 +49,7 @@ as $$
            case when r.retried then p_cursor.attempt_count else 0 end,
            p_cursor.total_consumed + p_count, nullif(p_worker, ''), p_from,
            case when p_signal is null then p_upto else p_cursor.batch_end end,
-           r.committed, p_signal, p_offset
+           r.committed, p_signal, p_offset, p_cursor.lease_acquired_at, p_cursor.attempt_offset
     from queen.cursor_unleased_v1(p_at) as u,
          (
              select greatest(p_cursor.committed, p_upto) as committed,
