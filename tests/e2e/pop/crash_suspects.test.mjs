@@ -180,8 +180,8 @@ for (const leaseScope of ['partition', 'message']) describe(`a crash with leaseS
         const page = await get(`consumer-groups/g/queues/${queue}?partition=${entry.partition}`);
         const { findings } = await get('resources/attention?limit=1000');
         const depth = await get(`resources/queues/${queue}/depth?group=g`);
-        assert.deepEqual([page.partitions[0].state, findings.filter((found) => found.queue === queue).map(({ state }) => state), depth.pending, depth.processing],
-            ['crash_loop', ['crash_loop'], 3, 2]);
+        const mostUrgent = findings.find((found) => found.queue === queue);
+        assert.deepEqual([page.partitions[0].state, mostUrgent.state, depth.pending, depth.processing], ['crash_loop', 'crash_loop', 3, 2]);
 
         await until(() => measureQueues(c.instance), 'the queues are measured');
         const lines = (await c.queen.get('/metrics/prometheus')).text.split('\n');

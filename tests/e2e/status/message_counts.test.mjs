@@ -79,6 +79,17 @@ describe('the counters of queues and groups', () => {
         assert.ok(completed >= 4);
     });
 
+    it('are the same on two hosts, and after a restart', async () => {
+        const queue = await filled('ab');
+        await far.queen.push(queue, ['c']);
+        await (await take(queue, 'a')).complete();
+        await (await far.queen.take(queue, ['b', 'c'], { ...GROUP, batch: 2 })).ack([['b', 'completed'], ['c', 'failed']]);
+        await far.instance.down();
+        await far.instance.up();
+        await expect(queue, [3, 2, 1]);
+        assert.deepEqual(await shown(queue, 'g', far), [3, 2, 1]);
+    });
+
     it("count a schedule's tick, and a spooled push once it is drained", async () => {
         const queue = await newQueue(c.queen), maintenance = (enabled) => ok(c.queen.post('/api/v1/system/maintenance', { enabled }));
         await put(c.queen, queue, 's', { everySeconds: NEVER, payload: 1 });
@@ -92,17 +103,6 @@ describe('the counters of queues and groups', () => {
         assert.deepEqual([status, pushed], ['buffered', 1]);
         await until(async () => await appendedCount(c.instance, queue) === 2, 'the spool is drained');
         await expect(queue, [2, undefined, undefined]);
-    });
-
-    it('are the same on two hosts, and after a restart', async () => {
-        const queue = await filled('ab');
-        await far.queen.push(queue, ['c']);
-        await (await take(queue, 'a')).complete();
-        await (await far.queen.take(queue, ['b', 'c'], { ...GROUP, batch: 2 })).ack([['b', 'completed'], ['c', 'failed']]);
-        await far.instance.down();
-        await far.instance.up();
-        await expect(queue, [3, 2, 1]);
-        assert.deepEqual(await shown(queue, 'g', far), [3, 2, 1]);
     });
 
     it('count messages, however they are acked', async () => {
