@@ -2,7 +2,7 @@
 #ifndef AUTH_CALLER_H
 #define AUTH_CALLER_H
 
-#include "base/slice.h"
+#include "auth/grant.h"
 
 /* A caller holds a set of roles. */
 enum role {
@@ -34,9 +34,12 @@ struct caller {
     struct slice subject;      /* the sub claim, or empty */
     struct slice subject_json; /* the same as a JSON string, or empty */
     struct slice tenant;       /* the tenant claim or the UUID derived from it, or empty */
-    bool confined;             /* the token has a queues claim, which may be an empty list */
-    struct slice *queues;      /* names; one that ends in '*' is a prefix */
-    size_t queue_count;
+    bool confined;             /* `grants` has a layer, which may be empty */
+    struct grant_layers grants;
+    bool is_minted;      /* a client token; it has a subject, but no subject_json */
+    struct slice minter; /* the sub of the token that has minted it, or empty */
+    double expires;      /* the exp claim of a verified token; infinite without one */
+    size_t secret;       /* the place in the key set of the secret that has signed it, or 0 */
 };
 
 static inline bool caller_may(const struct caller *caller, enum access access)

@@ -3,6 +3,8 @@
 
 #include "auth/accepted.h"
 #include "auth/claim.h"
+#include "auth/client_token.h"
+#include "auth/grant_json.h"
 #include "auth/jose.h"
 #include "auth/roles.h"
 #include "auth/tenant_id.h"
@@ -35,6 +37,9 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_MISPLACED_TENANT] = "Invalid token claims: the tenant is not at JWT_TENANT_CLAIM",
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
         [TOKEN_MISPLACED_QUEUES] = "Invalid token claims: the queues are not at JWT_QUEUES_CLAIM",
+        [TOKEN_BAD_GRANTS] = ("Invalid token claims: grants must be an array of at most 64 valid "
+                              "grants; queenctl token --grant checks one"),
+        [TOKEN_MISPLACED_GRANTS] = "Invalid token claims: the grants are not at JWT_GRANTS_CLAIM",
     };
     return texts[verdict];
 }
@@ -65,9 +70,11 @@ static bool token_key_matches(const struct token_key *key, const struct algorith
            (id.n == 0 || key->id.n == 0 || slice_equal(id, buf_slice(&key->id)));
 }
 
+/* *signer becomes the key that verifies it. */
 static enum token_verdict token_check_signature(const struct settings *settings,
                                                 const struct key_set *keys, json_object *header,
-                                                struct slice signed_text, struct slice encoded)
+                                                struct slice signed_text, struct slice encoded,
+                                                size_t *signer)
 {
     /* No extension is implemented, so whatever crit lists is unknown. */
     if (header == NULL || json_object_object_get_ex(header, "crit", NULL))
@@ -86,6 +93,7 @@ static enum token_verdict token_check_signature(const struct settings *settings,
             continue;
         bool valid = signature_verify(algorithm, key->material, signed_text, buf_slice(&signature));
         verdict = valid ? TOKEN_VALID : mismatch;
+        *signer = i;
     }
     buf_free(&signature);
     return verdict;
@@ -112,14 +120,15 @@ static bool token_is_for(const char *audience, json_object *claims)
 }
 
 static enum token_verdict token_check_claims(const struct settings *settings, json_object *claims,
-                                             double now, double *valid_until)
+                                             double now, bool is_minted, struct token *out)
 {
     double expires = INFINITY, not_before = 0, issued = 0, skew = (double)settings->jwt_clock_skew;
     if (claims == NULL || !token_read_time(claims, "exp", &expires) ||
         !token_read_time(claims, "nbf", &not_before) || !token_read_time(claims, "iat", &issued))
         return TOKEN_BAD_CLAIMS;
-    *valid_until = expires + skew;
-    if (now >= *valid_until)
+    out->caller.expires = expires;
+    out->valid_until = is_minted ? expires : expires + skew;
+    if (now >= out->valid_until)
         return TOKEN_EXPIRED;
     if (not_before > now + skew)
         return TOKEN_NOT_YET_VALID;
@@ -159,17 +168,27 @@ static bool token_read_subject(json_object *claims, struct arena *arena, struct 
     return true;
 }
 
+/* The queues claim and the grants claim add to the same layer. */
+static struct grant_layer *token_layer(struct caller *caller, struct arena *arena)
+{
+    if (!caller->confined)
+        (void)grant_layers_add(&caller->grants, GRANTS_FROM_QUEUES, arena);
+    caller->confined = true;
+    return caller->grants.list;
+}
+
 static bool token_read_queue_list(json_object *list, struct arena *arena, struct caller *caller)
 {
     if (!json_object_is_type(list, json_type_array))
         return false;
-    caller->confined = true;
-    caller->queue_count = json_object_array_length(list);
-    caller->queues = arena_zarray(arena, caller->queue_count, sizeof *caller->queues);
-    for (size_t i = 0; i < caller->queue_count; i++)
-        if (!token_read_text(json_object_array_get_idx(list, i), arena, &caller->queues[i]) ||
-            caller->queues[i].n == 0)
+    struct grant_layer *layer = token_layer(caller, arena);
+    for (size_t i = 0; i < json_object_array_length(list); i++) {
+        struct slice name = {0};
+        if (!token_read_text(json_object_array_get_idx(list, i), arena, &name) || name.n == 0)
             return false;
+        grant_add(layer, GRANTS_OF_QUEUES_CLAIM, arena)->patterns[GRANT_NAME] =
+            grant_pattern_of(name);
+    }
     return true;
 }
 
@@ -191,6 +210,31 @@ static enum token_verdict token_read_queues(const struct settings *settings, jso
                      claim_occurs(claims, settings->jwt_queues_claim, token_may_be_queues) ||
                      token_may_be_queues(json_object_object_get(claims, "queues"));
     return misplaced ? TOKEN_MISPLACED_QUEUES : TOKEN_VALID;
+}
+
+/* Not a provider's own claim, such as "grants":["authorization_code"]. */
+static bool token_may_be_grants(json_object *value)
+{
+    if (json_object_is_type(value, json_type_array))
+        value = json_object_array_get_idx(value, 0);
+    return json_object_object_get_ex(value, "ops", NULL);
+}
+
+static enum token_verdict token_read_grants(const struct settings *settings, json_object *claims,
+                                            struct arena *arena, struct caller *caller)
+{
+    struct claim claim = claim_find(claims, settings->jwt_grants_claim);
+    if (claim.state == CLAIM_FOUND) {
+        struct grant_layer *layer = token_layer(caller, arena);
+        layer->source = GRANTS_FROM_TOKEN;
+        return grant_read_list(claim.value, "grants", GRANT_MAX_PER_CLAIM, layer, arena, NULL)
+                   ? TOKEN_VALID
+                   : TOKEN_BAD_GRANTS;
+    }
+    bool misplaced = claim.state == CLAIM_BROKEN ||
+                     claim_occurs(claims, settings->jwt_grants_claim, token_may_be_grants) ||
+                     token_may_be_grants(json_object_object_get(claims, "grants"));
+    return misplaced ? TOKEN_MISPLACED_GRANTS : TOKEN_VALID;
 }
 
 static bool token_read_tenant_id(const struct settings *settings, json_object *value,
@@ -235,11 +279,13 @@ static enum token_verdict token_read_tenant(const struct settings *settings, jso
 static enum token_verdict token_read_caller(const struct settings *settings, json_object *claims,
                                             struct arena *arena, struct caller *caller)
 {
-    *caller = (struct caller){.authenticated = true, .roles = roles_of_claims(settings, claims)};
+    caller->roles = roles_of_claims(settings, claims);
     if (!token_read_subject(claims, arena, caller))
         return TOKEN_BAD_SUBJECT;
     enum token_verdict verdict = token_read_tenant(settings, claims, arena, caller);
-    return verdict == TOKEN_VALID ? token_read_queues(settings, claims, arena, caller) : verdict;
+    if (verdict == TOKEN_VALID)
+        verdict = token_read_queues(settings, claims, arena, caller);
+    return verdict == TOKEN_VALID ? token_read_grants(settings, claims, arena, caller) : verdict;
 }
 
 static struct slice token_part(const char *start, const char *end)
@@ -256,16 +302,26 @@ enum token_verdict token_verify(const struct settings *settings, const struct ke
     const char *first_dot = memchr(text.p, '.', text.n), *last_dot = memrchr(text.p, '.', text.n);
     if (first_dot == last_dot)
         return TOKEN_BAD_HEADER;
-    json_object *header = token_decode_object(token_part(text.p, first_dot));
+    const struct slice prefix = SLICE_LITERAL(CLIENT_TOKEN_PREFIX);
+    bool is_minted = text.n > prefix.n && slice_equal((struct slice){text.p, prefix.n}, prefix);
+    size_t signer = 0;
+    json_object *header =
+        token_decode_object(token_part(text.p + (is_minted ? prefix.n : 0), first_dot));
     enum token_verdict verdict =
         token_check_signature(settings, keys, header, token_part(text.p, last_dot),
-                              token_part(last_dot + 1, text.p + text.n));
+                              token_part(last_dot + 1, text.p + text.n), &signer);
     json_object_put(header);
     if (verdict != TOKEN_VALID)
         return verdict;
+    bool by_secret = keys->keys[signer].type == KEY_SECRET;
+    if (is_minted && !by_secret)
+        return TOKEN_BAD_ALGORITHM;
+    out->caller = (struct caller){.authenticated = true, .secret = by_secret ? signer : 0};
     json_object *claims = token_decode_object(token_part(first_dot + 1, last_dot));
-    verdict = token_check_claims(settings, claims, now, &out->valid_until);
-    if (verdict == TOKEN_VALID)
+    verdict = token_check_claims(settings, claims, now, is_minted, out);
+    if (verdict == TOKEN_VALID && is_minted)
+        verdict = client_token_read(claims, arena, &out->caller) ? TOKEN_VALID : TOKEN_BAD_GRANTS;
+    else if (verdict == TOKEN_VALID)
         verdict = token_read_caller(settings, claims, arena, &out->caller);
     json_object_put(claims);
     return verdict;

@@ -31,6 +31,8 @@ enum token_verdict {
     TOKEN_MISPLACED_TENANT,
     TOKEN_BAD_QUEUES,
     TOKEN_MISPLACED_QUEUES,
+    TOKEN_BAD_GRANTS,
+    TOKEN_MISPLACED_GRANTS,
 };
 
 struct token {

@@ -16,9 +16,9 @@ static struct caller caller_copy(const struct caller *caller, struct arena *aren
     copy.subject = arena_copy(arena, caller->subject);
     copy.subject_json = arena_copy(arena, caller->subject_json);
     copy.tenant = arena_copy(arena, caller->tenant);
-    copy.queues = arena_zarray(arena, caller->queue_count, sizeof *copy.queues);
-    for (size_t i = 0; i < caller->queue_count; i++)
-        copy.queues[i] = arena_copy(arena, caller->queues[i]);
+    copy.minter = arena_copy(arena, caller->minter);
+    copy.grants = (struct grant_layers){0};
+    grant_layers_append(&copy.grants, caller->grants, (struct slice){0}, arena);
     return copy;
 }
 

@@ -5,14 +5,15 @@
 #include "auth/jose.h"
 #include "auth/roles.h"
 #include "auth/token.h"
+#include "auth/token_sign.h"
 #include "base/logger.h"
 #include "base/uuid.h"
 #include "ctl/ctl.h"
+#include "ctl/mint_grant.h"
 #include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
-#include "wire/base64.h"
 #include "wire/typed.h"
 
 #include <getopt.h>
@@ -56,11 +57,23 @@ static void mint_check_queue(const char *queue)
         terminal_note("queenctl: warning: --queue \"%s\" has %s", queue, doubt);
 }
 
-static void mint_add_queue(json_object *claims, const char *name, const char *queue)
+static json_object *mint_list(json_object *claims, const char *name)
 {
     if (!json_object_is_type(json_object_object_get(claims, name), json_type_array))
         json_object_object_add(claims, name, json_object_new_array());
-    json_object_array_add(json_object_object_get(claims, name), json_object_new_string(queue));
+    return json_object_object_get(claims, name);
+}
+
+/* The queues claim, even if empty, keeps a host that does not read the grants from allowing all. */
+static bool mint_add_grant(const struct settings *settings, json_object *claims, const char *text,
+                           struct err *err)
+{
+    json_object *grant = mint_grant_parse(text, err);
+    if (grant == NULL)
+        return false;
+    json_object_array_add(mint_list(claims, settings->jwt_grants_claim), grant);
+    (void)mint_list(claims, settings->jwt_queues_claim);
+    return true;
 }
 
 static bool mint_set_tenant(const struct settings *settings, json_object *claims,
@@ -86,9 +99,13 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
                         struct err *err)
 {
     static const struct option options[] = {
-        {"role", required_argument, NULL, 'r'},   {"sub", required_argument, NULL, 's'},
-        {"ttl", required_argument, NULL, 'l'},    {"queue", required_argument, NULL, 'q'},
-        {"tenant", required_argument, NULL, 't'}, {0},
+        {"role", required_argument, NULL, 'r'},
+        {"sub", required_argument, NULL, 's'},
+        {"ttl", required_argument, NULL, 'l'},
+        {"queue", required_argument, NULL, 'q'},
+        {"tenant", required_argument, NULL, 't'},
+        {"grant", required_argument, NULL, 'g'},
+        {0},
     };
     const char *role = "", *subject = "";
     int64_t now = time(NULL), ttl = (int64_t)MINT_DEFAULT_DAYS * DAY_SECONDS;
@@ -103,7 +120,12 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
             break;
         case 'q':
             mint_check_queue(optarg);
-            mint_add_queue(claims, settings->jwt_queues_claim, optarg);
+            json_object_array_add(mint_list(claims, settings->jwt_queues_claim),
+                                  json_object_new_string(optarg));
+            break;
+        case 'g':
+            if (!mint_add_grant(settings, claims, optarg, err))
+                return false;
             break;
         case 'l':
             if (!mint_parse_ttl(typed_plain(slice_of(optarg), optarg), &ttl, err))
@@ -117,7 +139,7 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
         default:
             if (option == '?' && optopt == 0)
                 (void)usage_unknown("token", "option", slice_of(argv[optind - 1]),
-                                    "--role --sub --ttl --queue --tenant");
+                                    "--role --sub --ttl --queue --grant --tenant");
             return err_set(err, "unknown option or missing value: %.*s",
                            (int)strcspn(argv[optind - 1], "= "), argv[optind - 1]);
         }
@@ -128,34 +150,17 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
     if (*subject != '\0' && tenant_as_subject.n > 0 && !slice_is(tenant_as_subject, subject))
         return err_set(err, "--sub and --tenant must be equal, because JWT_TENANT_CLAIM is sub");
     mint_set_text(claims, "sub", slice_of(subject));
-    mint_set_text(claims, "iss", slice_of(settings->jwt_issuer));
-    mint_set_text(claims, "aud", accepted_first(settings->jwt_audience));
-    json_object_object_add(claims, "iat", json_object_new_int64(now));
-    json_object_object_add(claims, "exp", json_object_new_int64(now + ttl));
+    token_stamp(settings, now, now + ttl, claims);
     return mint_set_role(settings, claims, role, err);
 }
 
 static bool mint_sign(const struct settings *settings, const struct key_set *keys,
                       json_object *claims, struct buf *token, struct err *err)
 {
-    if (keys->count == 0 || keys->keys[0].type != KEY_SECRET)
+    if (!token_can_sign(keys))
         return err_set(err,
                        "signing needs JWT_SECRET, with JWT_ALGORITHM HS256, HS384, HS512 or auto");
-    const char *name =
-        strcmp(settings->jwt_algorithm, "auto") == 0 ? "HS256" : settings->jwt_algorithm;
-    struct buf header = {0}, mac = {0};
-    buf_printf(&header, "{\"alg\":\"%s\",\"typ\":\"JWT\"}", name);
-    base64url_encode(buf_slice(&header), token);
-    buf_putc(token, '.');
-    base64url_encode(slice_of(json_object_to_json_string_ext(claims, JSON_C_TO_STRING_PLAIN)),
-                     token);
-    bool done = signature_mac(signature_algorithm(slice_of(name)), keys->keys[0].material,
-                              buf_slice(token), &mac);
-    buf_putc(token, '.');
-    base64url_encode(buf_slice(&mac), token);
-    buf_free(&header);
-    buf_free(&mac);
-    return done || err_set(err, "OpenSSL cannot sign with %s", name);
+    return token_sign(settings, &keys->keys[0], claims, token, err);
 }
 
 /* Prints the token unless a worker would refuse its claims. */

@@ -88,6 +88,20 @@ static void answer_put_head(struct channel *c, int status, const char *content_t
     answer_put(c, SLICE_LITERAL("Cache-Control: no-store\r\n\r\n"));
 }
 
+void request_set_code(struct request *r, const char *code)
+{
+    r->code = code;
+}
+
+static void answer_add_code(struct buf *answer, const char *code)
+{
+    if (answer->n <= strlen("{}") || answer->p[answer->n - 1] != '}' ||
+        memmem(answer->p, answer->n, "\"code\":", strlen("\"code\":")) != NULL)
+        return;
+    answer->n--;
+    buf_printf(answer, ",\"code\":\"%s\"}", code);
+}
+
 void request_answer(struct request *r, int status, const char *content_type, struct slice headers,
                     struct buf *body)
 {
@@ -98,6 +112,8 @@ void request_answer(struct request *r, int status, const char *content_type, str
     c->stage = CHANNEL_OPEN;
     struct buf answer = *body;
     *body = (struct buf){0};
+    if (r->code != NULL && status >= 400)
+        answer_add_code(&answer, r->code);
     if (request_input_overrules(r, status, &answer)) {
         status = 400;
         content_type = NULL;

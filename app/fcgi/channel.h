@@ -56,6 +56,7 @@ struct request {
     struct arena arena;
     struct buf answer_headers; /* complete lines, from request_add_header() */
     struct input input;
+    const char *code; /* from request_set_code(), or NULL */
     struct request_translator *translator;
     const void *identity;            /* the application's */
     void *state;                     /* the application's */

@@ -66,6 +66,10 @@ void request_refuse_in_detail(struct request *r, int status, const char *text, c
  * The body may have been read already. */
 void request_refuse_for_now(struct request *r, const char *code, const char *text);
 
+/* If the request ends in an error, its JSON gets this "code", whatever shape the route gives it.
+ * The code is a literal without quotes. */
+void request_set_code(struct request *r, const char *code);
+
 /* What the application keeps about the request's admission; NULL at first. */
 void request_set_ticket(struct request *r, void *ticket);
 void *request_ticket(const struct request *r);

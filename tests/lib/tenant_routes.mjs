@@ -101,6 +101,7 @@ export const byQueue = {
     'DELETE api/v1/queues/:/clear': (w) => [[`${V1}/queues/${w.queue}/clear`, (r) => r.cleared === 3]],
     'POST api/v1/queues/:/erase': (w) => [[`${V1}/queues/${w.queue}/erase`, (r) => r.counts.messages === 3 && r.counts.traces === 1, { partition: w.mark }]],
     'POST api/v1/queues/:/truncate': (w) => [[`${V1}/queues/${w.queue}/truncate`, 'not_ordered', { partition: w.mark, beforeOffset: 1 }]],
+    'POST api/v1/tokens': () => [[`${V1}/tokens`, 'token', { sub: 'd1' }]],
     'GET api/v1/whoami': () => [[`${V1}/whoami`, (r) => r.confined || r.tenant !== null]],
     'GET api/v1/resources/activity': (w) => ['', `&queue=${w.queue}`]
         .map((query) => [`${V1}/resources/activity?minutes=5${query}`, (r) => r.queues === 1 && r.pushed === 3 && r.pending === 2]),

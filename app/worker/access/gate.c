@@ -124,9 +124,9 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
     } else if (gate_wants_keys(gate, verdict) && !jwks_is_current(gate->jwks)) {
         request_refuse(r, 503, GATE_NO_KEYS);
     } else {
-        const char *challenge =
-            verdict == TOKEN_MISSING ? "Bearer" : "Bearer error=\"invalid_token\"";
+        const char *challenge = verdict == TOKEN_MISSING ? "Bearer" : GATE_CHALLENGE_INVALID;
         request_add_header(r, "WWW-Authenticate", slice_of(challenge));
+        request_set_code(r, verdict == TOKEN_EXPIRED ? GATE_TOKEN_EXPIRED : "unauthorized");
         bool signed_on = verdict == TOKEN_MISSING && sign_on_is_complete(r);
         request_refuse_in_detail(r, 401, token_verdict_text(verdict),
                                  signed_on ? GATE_SIGN_ON_IS_OFF : NULL);
@@ -176,6 +176,11 @@ bool gate_start(struct worker *w, void (*passed)(struct request *r), struct err 
     if (gate->jwks != NULL)
         jwks_await(gate->jwks, GATE_FIRST_DOWNLOAD_MS);
     return true;
+}
+
+const struct key_set *gate_keys(const struct gate *gate)
+{
+    return &gate->keys;
 }
 
 bool gate_lacks_keys(const struct gate *gate)

@@ -3,6 +3,7 @@
 
 #include "auth/roles.h"
 #include "wire/json_tree.h"
+#include "worker/access/grant_guard.h"
 #include "worker/access/sign_on.h"
 
 static bool tenancy_refuse(const struct route_call *c, int status, const char *text)
@@ -82,14 +83,10 @@ bool tenancy_sees_hosts(const struct route_call *c)
     return !c->caller->confined && (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
 }
 
-/* The sender of these headers relies on a confinement, so they are obeyed or refused. */
-static bool tenancy_read_headers(const struct route_call *c, struct uuid *tenant)
+/* The sender of this header relies on a confinement, so it is obeyed or refused. */
+static bool tenancy_read_header(const struct route_call *c, struct uuid *tenant)
 {
     const struct request_head *head = request_head(c->r);
-    if (head->scope.n > 0)
-        return tenancy_refuse(c, 403,
-                              "x-queen-scope is not supported, and would confine nothing; use a "
-                              "token with a queues claim");
     if (head->tenant.n == 0)
         return true;
     if (!uuid_read(head->tenant, tenant))
@@ -104,12 +101,11 @@ bool tenancy_admit(const struct route_call *c, enum reach reach)
 {
     const struct caller *caller = c->caller;
     struct uuid tenant = scope_default_tenant;
-    if (!tenancy_read_headers(c, &tenant))
+    struct grant_layers layers;
+    if (!tenancy_read_header(c, &tenant) || !grant_guard_admit(c, reach, &layers))
         return false;
-    if (reach == NO_DATA || (!tenancy_is_on(c) && !caller->confined))
+    if (reach == NO_DATA || reach == FOR_ANYONE || (!tenancy_is_on(c) && layers.count == 0))
         return true;
-    if (caller->confined && reach != BY_QUEUE)
-        return tenancy_refuse(c, 403, "this route is not available to a token with a queues claim");
     if (reach == ALL_TENANTS) {
         if (tenancy_is_operator(caller, &tenant))
             return true;
@@ -117,9 +113,9 @@ bool tenancy_admit(const struct route_call *c, enum reach reach)
                              tenancy_operator_needed(c));
         return false;
     }
-    if (tenancy_by_claim(c) && !tenancy_read_claim(c, &tenant))
+    if ((tenancy_by_claim(c) || caller->is_minted) && !tenancy_read_claim(c, &tenant))
         return false;
-    scope_attach(c->r, &tenant, caller);
+    scope_attach(c->r, &tenant, layers, reach == BY_GRANT);
     return true;
 }
 

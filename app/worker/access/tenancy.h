@@ -1,15 +1,18 @@
-/* Decides a request's scope from its token and its X-Queen-Tenant header. */
+/* Decides a request's scope from its token and its headers X-Queen-Tenant and X-Queen-Scope. */
 #ifndef WORKER_TENANCY_H
 #define WORKER_TENANCY_H
 
 #include "worker/core/route_call.h"
 
-/* What a route's handler keeps apart. */
+/* What a route's handler keeps apart. Grants cover only the routes that say so here. */
 enum reach {
     ALL_TENANTS, /* nothing: with tenancy on, only an operator who acts for no tenant may call it */
     BY_QUEUE,    /* honours the tenant and the queues claim */
     BY_TENANT,   /* honours the tenant; a token with a queues claim is refused */
     NO_DATA,     /* shows and changes nothing of any tenant */
+    FOR_ANYONE,  /* the same, and a token's grants do not refuse it */
+    BY_GRANT,    /* honours the tenant, and checks all that it touches with scope_check() */
+    BY_QUEUE_OR_FILTER, /* BY_QUEUE, but a consumer may set the filter of the group in the path */
 };
 
 /* The tenant that a request acts for, as far as its head tells. tenancy_admit() may still refuse

@@ -3,6 +3,7 @@
 
 #include "fcgi/request_input.h"
 #include "log/job_id.h"
+#include "worker/access/id_guard.h"
 #include "worker/ack/ack_params.h"
 #include "worker/ack/ack_render.h"
 #include "worker/pop/request/pop_next.h"
@@ -90,6 +91,35 @@ static void ack_route_continue(struct ack_call *call)
         ack_route_answer(route);
 }
 
+static void ack_route_start(struct ack_route *route)
+{
+    ack_call_start(&route->call);
+    if (route->pop != NULL)
+        pop_next_overlap(route->pop, ack_route_kind(&route->call));
+    ack_route_continue(&route->call);
+}
+
+static void ack_route_judged(struct id_guard *guard, void *owner, bool allowed)
+{
+    struct ack_route *route = owner;
+    if (allowed) {
+        ack_route_start(route);
+        return;
+    }
+    if (route->pop != NULL)
+        pop_next_cancel(route->pop);
+    id_guard_refuse(guard);
+}
+
+static void ack_route_judge(struct ack_route *route)
+{
+    const struct ack_call *call = &route->call;
+    struct id_guard *guard = id_guard_new(call->w, call->r, route, ack_route_judged);
+    for (size_t i = 0; i < call->count; i++)
+        id_guard_add(guard, &call->items[i].partition_id, grant_name(call->consumer_group));
+    id_guard_start(guard);
+}
+
 static void ack_handle(const struct route_call *c, bool batch)
 {
     struct err err;
@@ -112,10 +142,10 @@ static void ack_handle(const struct route_call *c, bool batch)
     } else if (!request_input_accept(c->r)) {
         return;
     }
-    ack_call_start(call);
-    if (route->pop != NULL)
-        pop_next_overlap(route->pop, ack_route_kind(call));
-    ack_route_continue(call);
+    if (scope_judges_ids(scope_of(c->r)))
+        ack_route_judge(route);
+    else
+        ack_route_start(route);
 }
 
 void ack_handle_single(const struct route_call *c)

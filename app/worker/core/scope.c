@@ -1,6 +1,7 @@
 /* Scopes and stored names. sql/functions/tenants/ reads the same formats. */
 #include "worker/core/scope.h"
 
+#include "base/clock.h"
 #include "log/txn_hash.h"
 #include "wire/json_write.h"
 #include "worker/core/worker.h"
@@ -11,38 +12,63 @@ static_assert(STORED_PREFIX + STORED_PADDING == NAME_MAX_BYTES + 1,
               "its length alone must tell a tenant's name from the default tenant's");
 
 struct scope {
+    struct request *r;
     struct arena *arena;
     struct slice text; /* begins with the tenant's UUID */
     struct uuid tenant;
     bool default_tenant;
-    const struct caller *caller;
+    struct grant_layers layers;
+    bool obeys_grants, judges_ids;
     struct slice last_stored; /* reused, because the items of a batch mostly name one queue */
 };
 
 const struct uuid scope_default_tenant = {.bytes = {[15] = 1}};
 
-void scope_attach(struct request *r, const struct uuid *tenant, const struct caller *caller)
+/* SQL gets the queues of one layer, in the form of a queues claim. Returns whether that list says
+ * all that the layer says about queues. */
+static bool scope_write_queues(const struct grant_layer *layer, bool obeys_grants, struct buf *out)
+{
+    unsigned counted = obeys_grants ? GRANTS_OF_QUEUES_CLAIM : GRANT_MANAGE;
+    struct buf name = {0};
+    bool is_exact = true, is_first = true;
+    buf_putc(out, '[');
+    for (size_t i = 0; i < layer->count; i++) {
+        const struct grant *grant = &layer->grants[i];
+        if ((grant->ops & counted) == 0 || grant->is_template)
+            continue;
+        is_exact &= (grant->ops & GRANT_MANAGE) != 0;
+        buf_clear(&name);
+        buf_put_slice(&name, grant->patterns[GRANT_NAME].text);
+        if (grant->patterns[GRANT_NAME].match == MATCH_PREFIX)
+            buf_putc(&name, '*');
+        if (!is_first)
+            buf_putc(out, ',');
+        json_write_string(out, buf_slice(&name));
+        is_first = false;
+    }
+    buf_putc(out, ']');
+    buf_free(&name);
+    return is_exact;
+}
+
+void scope_attach(struct request *r, const struct uuid *tenant, struct grant_layers layers,
+                  bool obeys_grants)
 {
     char id[UUID_TEXT_SIZE];
     struct buf text = {0};
     uuid_format(tenant, id);
     buf_put(&text, id, sizeof id);
-    if (caller->confined) {
-        buf_putc(&text, '[');
-        for (size_t i = 0; i < caller->queue_count; i++) {
-            if (i > 0)
-                buf_putc(&text, ',');
-            json_write_string(&text, caller->queues[i]);
-        }
-        buf_putc(&text, ']');
-    }
+    bool is_exact = layers.count == 0 || scope_write_queues(layers.list, obeys_grants, &text);
     struct arena *arena = request_arena(r);
     struct scope *scope = arena_alloc(arena, sizeof *scope);
-    *scope = (struct scope){.arena = arena,
+    *scope = (struct scope){.r = r,
+                            .arena = arena,
                             .text = arena_copy(arena, buf_slice(&text)),
                             .tenant = *tenant,
                             .default_tenant = uuid_equal(tenant, &scope_default_tenant),
-                            .caller = caller};
+                            .layers = layers,
+                            .obeys_grants = obeys_grants,
+                            .judges_ids = !is_exact || layers.count > 1};
     buf_free(&text);
     request_set_scope(r, scope);
 }
@@ -59,7 +85,23 @@ const struct uuid *scope_tenant(const struct scope *scope)
 
 bool scope_is_confined(const struct scope *scope)
 {
-    return scope != NULL && scope->caller->confined;
+    return scope != NULL && scope->layers.count > 0;
+}
+
+bool scope_judges_ids(const struct scope *scope)
+{
+    return scope != NULL && scope->judges_ids;
+}
+
+int64_t scope_limit_wait_ms(const struct request *r, int64_t wait_ms)
+{
+    const struct caller *caller = scope_caller(r);
+    if (!caller->is_minted)
+        return wait_ms;
+    double left_ms = (caller->expires * 1000) - ((double)clock_wall_us() / 1000);
+    if (left_ms >= (double)wait_ms)
+        return wait_ms;
+    return left_ms > 0 ? (int64_t)left_ms + 1 : 0;
 }
 
 struct slice scope_text(const struct scope *scope)
@@ -67,41 +109,50 @@ struct slice scope_text(const struct scope *scope)
     return scope != NULL ? scope->text : (struct slice){0};
 }
 
-static bool scope_claims(const struct scope *scope, struct slice name)
+int scope_check(struct scope *scope, struct grant_need need, const char *field, struct err *err)
 {
-    for (size_t i = 0; i < scope->caller->queue_count; i++) {
-        struct slice pattern = scope->caller->queues[i], compared = name;
-        if (pattern.n > 0 && pattern.p[pattern.n - 1] == '*') {
-            pattern.n--;
-            if (compared.n > pattern.n)
-                compared.n = pattern.n;
-        }
-        if (slice_equal(pattern, compared))
-            return true;
-    }
-    return false;
+    if (!scope_is_confined(scope))
+        return 0;
+    if (!scope->obeys_grants)
+        need = (struct grant_need){.op = GRANT_MANAGE, .name = need.name};
+    const struct grant_layer *objector = grant_objector(scope->layers, &need);
+    if (objector == NULL)
+        return 0;
+    grant_explain(objector, &need, field, err);
+    request_set_code(scope->r, SCOPE_DENIED);
+    return NAME_FORBIDDEN;
 }
 
-static int scope_admit(struct scope *scope, const char *field, struct slice *name, struct err *err)
+static int scope_admit(struct scope *scope, struct grant_need need, const char *field,
+                       struct slice *name, struct err *err)
 {
-    if (scope_is_confined(scope) && !scope_claims(scope, *name)) {
-        (void)err_set(err, "the token's queues claim does not cover %s \"%.*s\"", field,
-                      SLICE_ARGS(*name));
-        return NAME_FORBIDDEN;
-    }
-    *name = scope_stored_name(scope, *name);
-    return 0;
+    if (scope == NULL)
+        return 0;
+    need.name = grant_name(*name);
+    int status = scope_check(scope, need, field, err);
+    if (status == 0)
+        *name = scope_stored_name(scope, *name);
+    return status;
 }
+
+static const struct grant_need to_manage = {.op = GRANT_MANAGE};
 
 int scope_queue(struct scope *scope, const char *field, struct slice *name, struct err *err)
 {
     int status = name_check(field, *name, err);
-    return status != 0 ? status : scope_admit(scope, field, name, err);
+    return status != 0 ? status : scope_admit(scope, to_manage, field, name, err);
+}
+
+int scope_queue_for(struct scope *scope, struct grant_need need, struct slice *name,
+                    struct err *err)
+{
+    int status = name_check("queue", *name, err);
+    return status != 0 ? status : scope_admit(scope, need, "queue", name, err);
 }
 
 int scope_queue_or_empty(struct scope *scope, struct slice *name, struct err *err)
 {
-    return name->n == 0 ? scope_admit(scope, "queue", name, err)
+    return name->n == 0 ? scope_admit(scope, to_manage, "queue", name, err)
                         : scope_queue(scope, "queue", name, err);
 }
 

@@ -1,6 +1,6 @@
-/* What a request may see: one tenant, and optionally only some of its queues. ../access/README.md
+/* What a request may see: one tenant, and optionally only what grants allow. ../access/README.md
  * explains stored names and what a route must do. Every function accepts NULL for a request without
- * a scope (tenancy off and no queues claim). */
+ * a scope (tenancy off and no grants). */
 #ifndef WORKER_SCOPE_H
 #define WORKER_SCOPE_H
 
@@ -12,8 +12,13 @@ struct scope;
 
 extern const struct uuid scope_default_tenant;
 
-/* Gives the request a scope, which lives as long as the request. */
-void scope_attach(struct request *r, const struct uuid *tenant, const struct caller *caller);
+/* The code of a 403 for what the grants do not allow. */
+#define SCOPE_DENIED "scope_denied"
+
+/* Gives the request a scope, which lives as long as the request, as the layers must. Unless the
+ * route obeys grants, only those that manage a queue count. */
+void scope_attach(struct request *r, const struct uuid *tenant, struct grant_layers layers,
+                  bool obeys_grants);
 
 struct scope *scope_of(const struct request *r);
 
@@ -22,18 +27,32 @@ const struct caller *scope_caller(const struct request *r);
 
 const struct uuid *scope_tenant(const struct scope *scope);
 
-/* Whether a queues claim limits the request. */
+/* Whether grants or a queues claim limit the request. */
 bool scope_is_confined(const struct scope *scope);
+
+/* Whether SQL's list of queues says less than the grants, so that ids need access/id_guard.h. */
+bool scope_judges_ids(const struct scope *scope);
+
+/* Cuts a wait so that it does not outlast a client token. */
+int64_t scope_limit_wait_ms(const struct request *r, int64_t wait_ms);
+
+/* Returns 0, or 403 with err, which may be NULL. `field` is what the request calls need.name. */
+[[nodiscard]] int scope_check(struct scope *scope, struct grant_need need, const char *field,
+                              struct err *err);
 
 /* The value for pg_job.scope; empty without a scope. */
 struct slice scope_text(const struct scope *scope);
 
 /* Checks a queue name from a client and replaces it by its stored name. Returns what name_check()
- * does, or 403 with err when the queues claim does not cover it. */
+ * does, or 403 with err unless the caller may manage the queue. */
 [[nodiscard]] int scope_queue(struct scope *scope, const char *field, struct slice *name,
                               struct err *err);
 
-/* The same for the routes that accept the queue whose name is empty. */
+/* The same for a route that obeys grants. The queue's name completes the need. */
+[[nodiscard]] int scope_queue_for(struct scope *scope, struct grant_need need, struct slice *name,
+                                  struct err *err);
+
+/* scope_queue() for the routes that accept the queue whose name is empty. */
 [[nodiscard]] int scope_queue_or_empty(struct scope *scope, struct slice *name, struct err *err);
 
 /* scope_queue() for the field "queue", name_check() for any other. */

@@ -241,7 +241,7 @@ static void fetch_restart(struct long_poll *poll)
 }
 
 int fetch_read_source(struct request *r, struct json_value queue, struct json_value partition,
-                      struct fetch_source *out, struct err *err)
+                      bool whole_queue, struct fetch_source *out, struct err *err)
 {
     *out = (struct fetch_source){0};
     if (partition.type == JSON_NUMBER)
@@ -252,7 +252,11 @@ int fetch_read_source(struct request *r, struct json_value queue, struct json_va
         out->partition = SLICE_LITERAL("Default");
     if (!json_field_text(queue, "queue", request_arena(r), &out->queue, err))
         return 400;
-    int status = scope_queue(scope_of(r), "queue", &out->queue, err);
+    /* A read by offset belongs to no group, and passes every group's start and filter. */
+    struct grant_need need = {.op = GRANT_CONSUME,
+                              .partition = whole_queue ? grant_all() : grant_name(out->partition),
+                              .group = grant_all()};
+    int status = scope_queue_for(scope_of(r), need, &out->queue, err);
     return status != 0 ? status : name_check("partition", out->partition, err);
 }
 
@@ -330,7 +334,7 @@ static int entry_read(struct request *r, struct json_iter *it, struct fetch_entr
     entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
     entry->has_partition_id = entry_read_partition_id(r, partition_id, &entry->partition_id);
     struct fetch_source *source = &entry->source;
-    int status = fetch_read_source(r, queue, partition, source, err);
+    int status = fetch_read_source(r, queue, partition, false, source, err);
     if (status == 0) {
         source->queue = request_retain(r, source->queue);
         source->partition = request_retain(r, source->partition);
@@ -387,6 +391,7 @@ void fetch_handle(const struct route_call *c)
     fetch->poll.render = fetch_render;
     fetch->poll.gap_ms = FETCH_GAP_MS;
     fetch->poll.restart = fetch_restart;
+    fetch->wait_ms = scope_limit_wait_ms(c->r, fetch->wait_ms);
     fetch->until_ms = loop_now_ms(c->w->loop) + (uint64_t)(fetch->count > 0 ? fetch->wait_ms : 0);
     fetch_run(fetch);
 }

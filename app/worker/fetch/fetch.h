@@ -16,9 +16,10 @@ struct fetch_source {
     struct slice partition;
 };
 
-/* Reads an entry's queue and partition. Returns 0, or the HTTP status with err. */
+/* Reads an entry's queue and partition. Returns 0, or the HTTP status with err.
+ * whole_queue: the route reports on all partitions. */
 [[nodiscard]] int fetch_read_source(struct request *r, struct json_value queue,
-                                    struct json_value partition, struct fetch_source *out,
-                                    struct err *err);
+                                    struct json_value partition, bool whole_queue,
+                                    struct fetch_source *out, struct err *err);
 
 #endif

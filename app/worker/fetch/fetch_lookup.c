@@ -24,10 +24,10 @@ static void entry_write_text(struct buf *out, const char *name, struct slice tex
 }
 
 static int entry_begin(struct request *r, struct json_value queue, struct json_value partition,
-                       struct buf *out, struct err *err)
+                       bool whole_queue, struct buf *out, struct err *err)
 {
     struct fetch_source source;
-    int status = fetch_read_source(r, queue, partition, &source, err);
+    int status = fetch_read_source(r, queue, partition, whole_queue, &source, err);
     if (status != 0)
         return status;
     BUF_PUT_LITERAL(out, "{\"queue\":");
@@ -55,7 +55,7 @@ static int offsets_copy(struct request *r, struct json_iter *it, struct buf *out
         (void)err_set(err, "timestamp is required");
         return 400;
     }
-    int status = entry_begin(r, queue, partition, out, err);
+    int status = entry_begin(r, queue, partition, false, out, err);
     BUF_PUT_LITERAL(out, ",\"timestamp\":");
     if (numeric)
         json_write_time(out, ms * 1000);
@@ -76,7 +76,7 @@ static int changed_copy(struct request *r, struct json_iter *it, struct buf *out
         !json_field_text(after, "after", request_arena(r), &cursor, err) ||
         !json_field_int(limit, "limit", &page, err))
         return 400;
-    int status = entry_begin(r, queue, (struct json_value){0}, out, err);
+    int status = entry_begin(r, queue, (struct json_value){0}, true, out, err);
     entry_write_text(out, "since", time);
     entry_write_text(out, "after", cursor);
     BUF_PUT_LITERAL(out, ",\"limit\":");

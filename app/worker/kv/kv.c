@@ -9,6 +9,7 @@
 #include "worker/call/admin.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/kv/kv_condition.h"
+#include "worker/kv/kv_grants.h"
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
 
@@ -269,6 +270,10 @@ static void kv_call_start(struct worker *w, struct request *r, struct json_value
     if (!kv_ops_parse(array, KV_MAX_OPS, request_arena(r), &call->ops, &refusal) ||
         !kv_condition_apply(r, single, &call->ops, &refusal)) {
         refusal_answer(r, &refusal);
+        return;
+    }
+    if (!kv_grants_allow(r, &call->ops, &refusal.detail)) {
+        request_answer_error(r, 403, "%s", refusal.detail.text);
         return;
     }
     if (!request_input_accept(r) || (call->ops.grows && storage_refuses_values(w, r, false)))

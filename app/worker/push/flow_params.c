@@ -114,6 +114,7 @@ int flow_parse(struct request *r, struct json_value flow, const struct push_item
         return 0;
     }
     if (scope_is_confined(scope_of(r))) {
+        request_set_code(r, SCOPE_DENIED);
         (void)err_set(err, "flow needs a token for all queues, because a key spans them");
         return 403;
     }

@@ -9,7 +9,8 @@
 
 enum push_fault push_item_address(struct request *r, struct push_item *item, struct err *err)
 {
-    int checked = scope_queue(scope_of(r), "queue", &item->queue, err);
+    struct grant_need need = {.op = GRANT_PRODUCE, .partition = grant_name(item->partition)};
+    int checked = scope_queue_for(scope_of(r), need, &item->queue, err);
     return push_name_fault(checked != 0 ? checked : name_check("partition", item->partition, err));
 }
 

@@ -4,7 +4,6 @@
 #include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "worker/push/push_link.h"
-#include "worker/push/push_render.h"
 
 static int link_parse_place(struct request *r, struct json_value id, struct json_value queue,
                             struct json_value partition, struct push_link *link, struct err *err)
@@ -18,14 +17,13 @@ static int link_parse_place(struct request *r, struct json_value id, struct json
             link->partition_id = (struct uuid){{0}};
         return 0;
     }
-    struct push_item place = {.partition = SLICE_LITERAL("Default")};
-    if (!json_field_string(queue, "queue", arena, &place.queue, err) ||
-        !json_field_string(partition, "partition", arena, &place.partition, err))
+    link->partition = SLICE_LITERAL("Default");
+    if (!json_field_string(queue, "queue", arena, &link->queue, err) ||
+        !json_field_string(partition, "partition", arena, &link->partition, err))
         return 400;
-    int status = push_fault_status(push_item_address(r, &place, err));
-    link->queue = place.queue;
-    link->partition = place.partition;
-    return status;
+    struct grant_need need = {.op = GRANT_CONSUME, .partition = grant_name(link->partition)};
+    int status = scope_queue_for(scope_of(r), need, &link->queue, err);
+    return status != 0 ? status : name_check("partition", link->partition, err);
 }
 
 int push_link_parse(struct request *r, struct json_value source,

@@ -108,11 +108,23 @@ static bool timer_name(const struct timer_parse *p, const char *field, struct js
         return timer_bad_field(p, required, field, "a non-empty string", v);
     if (!timer_string(p, field, v, out))
         return false;
-    int status = scope_field(p->scope, field, out, &err);
+    int status = name_check(field, *out, &err);
     if (status != 0)
         return refusal_set(p->refusal, status, status == 413 ? "payload_too_large" : TIMERS_BAD,
                            "timers_bad_op", "operation %zu: %s", p->index, err.text);
     return true;
+}
+
+/* Once the operation has its names. Replaces the queue by its stored name. */
+static bool timer_admit(const struct timer_parse *p, struct timer_op *op)
+{
+    struct err err;
+    struct grant_need need = {.op = GRANT_TIMERS_WRITE,
+                              .partition = op->cancel ? grant_all() : grant_name(op->partition),
+                              .key = grant_name(op->key)};
+    int status = scope_queue_for(p->scope, need, &op->queue, &err);
+    return status == 0 || refusal_set(p->refusal, status, TIMERS_BAD, "timers_bad_op",
+                                      "operation %zu: %s", p->index, err.text);
 }
 
 /* After the message has its id, which stands in for a missing txn as it does in a push. */
@@ -325,8 +337,9 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         !timer_txn(p, m.txn, op))
         return false;
     if (op->cancel)
-        return json_field_check_used(JSON_FIELDS(fields), " op queue timerKey key txn ", &err) ||
-               timer_bad(p, "timers_bad_op", err.text);
+        return json_field_check_used(JSON_FIELDS(fields), " op queue timerKey key txn ", &err)
+                   ? timer_admit(p, op)
+                   : timer_bad(p, "timers_bad_op", err.text);
     op->partition = SLICE_LITERAL("Default");
     if (json_present(m.partition) &&
         !timer_name(p, "partition", m.partition, "partition, when present, must be non-empty",
@@ -334,7 +347,7 @@ static bool timer_op_parse(const struct timer_parse *p, struct json_value elemen
         return false;
     if (name_check("partition", op->partition, &err) != 0)
         return timer_bad(p, "timers_bad_op", err.text);
-    if (!timer_time(p, &m, op) || !timer_payload(p, &m, op))
+    if (!timer_admit(p, op) || !timer_time(p, &m, op) || !timer_payload(p, &m, op))
         return false;
     struct attributes attributes = payload_read_attributes(p->r, m.trace_id, m.headers);
     op->payload = payload_seal(p->w, p->r, op->queue, op->payload, &attributes);

@@ -11,9 +11,14 @@ enum { UNOWNED_MESSAGE_ID, UNOWNED_BLOB };
 
 struct timer_owner timer_owner_of(struct worker *w, struct request *r)
 {
-    struct slice subject = scope_caller(r)->subject, user = request_head(r)->user;
+    const struct caller *caller = scope_caller(r);
+    struct slice subject = caller->is_minted ? (struct slice){0} : caller->subject;
+    struct slice user = request_head(r)->user;
     struct buf name = {0};
-    if (subject.n > 0)
+    if (caller->minter.n > 0) /* a minter can choose any sub, so that alone owns nothing */
+        buf_printf(&name, "client:%.*s:%.*s", SLICE_WHOLE(caller->subject),
+                   SLICE_WHOLE(caller->minter));
+    else if (subject.n > 0)
         buf_printf(&name, "sub:%.*s", SLICE_WHOLE(subject));
     else if (user.n > 0)
         buf_printf(&name, "user:%.*s", SLICE_WHOLE(user));

@@ -14,7 +14,7 @@
 
 /* Zeroed, it has no name and may replace any timer. Its memory is the request's. */
 struct timer_owner {
-    struct slice name; /* "sub:" and the token's, or else "user:" and nginx's; may be empty */
+    struct slice name; /* "client:SUB:MINTER", "sub:SUB", nginx's "user:USER", or empty */
     bool is_confined;  /* to its own timers */
     bool may_find_ids; /* timer_owner_find_ids() could lift a refusal */
     struct uuid *ids;  /* of its messages in timers without an owner */

@@ -251,10 +251,13 @@ void timers_handle_batch(const struct route_call *c)
 }
 
 /* Names in the path; queue becomes the stored name. True when they were refused. */
-static bool timers_refuse_path(struct request *r, struct slice *queue, const struct slice *key)
+static bool timers_refuse_path(struct request *r, enum grant_op op, struct slice *queue,
+                               const struct slice *key)
 {
     struct err err;
-    int status = scope_queue(scope_of(r), "queue", queue, &err);
+    struct grant_need need = {
+        .op = op, .partition = grant_all(), .key = key != NULL ? grant_name(*key) : grant_all()};
+    int status = scope_queue_for(scope_of(r), need, queue, &err);
     if (status == 0 && key != NULL)
         status = name_check("timerKey", *key, &err);
     if (status == 0)
@@ -288,7 +291,7 @@ void timers_handle_cancel(const struct route_call *c)
     struct slice key = c->names[1];
     struct err err;
     struct slice path, query, txn = {0};
-    if (timers_refuse_path(r, &queue, &key))
+    if (timers_refuse_path(r, GRANT_TIMERS_WRITE, &queue, &key))
         return;
     uri_split(request_head(r)->target, &path, &query);
     if (!uri_param_text(query, "txn", request_arena(r), &txn, &err)) {
@@ -429,7 +432,7 @@ void timers_handle_get(const struct route_call *c)
 {
     struct slice queue = c->names[0];
     struct slice key = c->names[1];
-    if (timers_refuse_path(c->r, &queue, &key))
+    if (timers_refuse_path(c->r, GRANT_TIMERS_READ, &queue, &key))
         return;
     struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
@@ -521,7 +524,7 @@ void timers_handle_list(const struct route_call *c)
     struct slice path, query, mode = SLICE_LITERAL("list"), prefix = {0}, after = {0}, number = {0};
     struct arena *arena = request_arena(r);
     int64_t limit = TIMERS_DEFAULT_LIMIT;
-    if (timers_refuse_path(r, &queue, NULL))
+    if (timers_refuse_path(r, GRANT_TIMERS_READ, &queue, NULL))
         return;
     uri_split(request_head(r)->target, &path, &query);
     bool ok = uri_param_text(query, "mode", arena, &mode, &err) &&

@@ -5,17 +5,18 @@
  * All its operations are one statement, which commits or rolls back as a whole. An attempt is that
  * statement as the worker has prepared it. It may be sent several times, and each is a try.
  *
- *                                                            no room, or split
- *                                                            .---------------.
- *                                                            v               |
- *   NEW -> READING_LINKS -> AT_GATE -> CLAIMING_KEYS ---> QUEUED -------> RUNNING ---> answered
- *                                                                          |   ^
- *                                                                          v   |
- *                                                                         AMENDING
+ *                                                                       no room, or split
+ *                                                                       .---------------.
+ *                                                                       v               |
+ *   NEW -> JUDGING -> READING_LINKS -> AT_GATE -> CLAIMING_KEYS ---> QUEUED -------> RUNNING
+ *                                                                                     |   ^
+ *                                                                                     v   |
+ *                                                                                    AMENDING
  * States
  *
  *   NEW            The body is parsed. A bad one, an ack that cannot be right or a full disk ends
  *                  the transaction here, and an empty one succeeds.
+ *   JUDGING        The partition ids of its acks and links are checked against grants (id_guard.h).
  *   READING_LINKS  SQL reads the messages that its links copy (push_link.h).
  *   AT_GATE        It waits until the spooled messages of its partitions are in the log, and the
  *                  worker knows which queues are encrypted or spread (push_gate.h). A transaction
@@ -65,6 +66,7 @@
 #include "fcgi/request_input.h"
 #include "pg/result.h"
 #include "pg/sqlstate.h"
+#include "worker/access/id_guard.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
 #include "worker/kv/kv_audit.h"
@@ -150,6 +152,31 @@ static void on_links_read(struct push_links *links, enum push_links_result resul
         transaction_refuse_link(t, result == LINKS_TOO_LARGE);
     else if (!storage_refuses(t->w, t->r))
         resume(t);
+}
+
+static void on_judged(struct id_guard *guard, void *owner, bool allowed)
+{
+    if (allowed)
+        resume(owner);
+    else
+        id_guard_refuse(guard);
+}
+
+static void judge_ids(struct transaction *t)
+{
+    const struct txn_request *req = &t->request;
+    t->state = TXN_JUDGING;
+    if (!scope_judges_ids(scope_of(t->r)) || req->cursor_count + req->links.count == 0) {
+        resume(t);
+        return;
+    }
+    struct id_guard *guard = id_guard_new(t->w, t->r, t, on_judged);
+    for (size_t i = 0; i < req->cursor_count; i++)
+        id_guard_add(guard, &req->cursors[i]->partition_id, grant_name(req->cursors[i]->group));
+    for (size_t i = 0; i < req->push_count; i++)
+        if (req->pushes[i].link != NULL && req->pushes[i].link->queue.n == 0)
+            id_guard_add(guard, &req->pushes[i].link->partition_id, (struct grant_pattern){0});
+    id_guard_start(guard);
 }
 
 static void read_links(struct transaction *t)
@@ -465,6 +492,9 @@ static void resume(struct transaction *t)
 {
     switch (t->state) {
     case TXN_NEW:
+        judge_ids(t);
+        break;
+    case TXN_JUDGING:
         read_links(t);
         break;
     case TXN_READING_LINKS:

@@ -7,6 +7,7 @@
 #include "worker/ack/ack_params.h"
 #include "worker/core/payload.h"
 #include "worker/kv/kv_condition.h"
+#include "worker/kv/kv_grants.h"
 #include "worker/push/push_params.h"
 #include "worker/push/push_render.h"
 
@@ -374,9 +375,8 @@ static bool parse_riders(struct txn_parse *p, struct json_value kv, struct json_
         !kv_condition_apply(p->r, false, &req->kv, &refusal) ||
         !timer_ops_parse(p->w, timers, true, p->r, &req->timers, &refusal))
         return refuse_rider(p, &refusal);
-    if (req->kv.count > 0 && scope_is_confined(scope_of(p->r)))
-        return refuse(p, 403, "kv is not available to a token with a queues claim");
-    return true;
+    return kv_grants_allow(p->r, &req->kv, &refusal.detail) ||
+           refuse(p, 403, "%s", refusal.detail.text);
 }
 
 /* Gives the cursors their acks, in request order. */

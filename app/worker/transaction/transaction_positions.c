@@ -79,7 +79,9 @@ static bool position_add(struct worker *w, struct request *r, struct json_iter *
                          .mode = slice_of(w->settings.default_subscription_mode)};
     if (!position_read(it, request_arena(r), &p, &refusal->text))
         return false;
-    int status = scope_queue(scope_of(r), "queue", &p.queue, &refusal->text);
+    struct grant_need need = {
+        .op = GRANT_CONSUME, .partition = grant_name(p.partition), .group = grant_name(p.group)};
+    int status = scope_queue_for(scope_of(r), need, &p.queue, &refusal->text);
     if (status == 403)
         refusal->status = status;
     if (status != 0)

@@ -101,6 +101,7 @@ struct txn_result {
 /* The opening comment of transaction.c describes them. */
 enum txn_state {
     TXN_NEW,
+    TXN_JUDGING,
     TXN_READING_LINKS,
     TXN_AT_GATE,
     TXN_CLAIMING_KEYS,

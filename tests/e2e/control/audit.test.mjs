@@ -23,6 +23,7 @@ const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, grou
 
 /* For a populated tenant: [target, body, fields of the last line]. */
 const audited = {
+    'POST api/v1/tokens': () => [`${V1}/tokens`, { sub: 'd1', ttlSeconds: 60 }, { message: 'token.mint', count: '1', sub: 'd1', expires_in: '60' }],
     'POST api/v1/configure': () => [`${V1}/configure`, { queue: QUEUE, options: { retryLimit: 9 } }, { message: 'queue.configure', count: '1', queue: QUEUE }],
     'POST api/v1/definitions': () => [`${V1}/definitions`, { queues: { defined: {} } }, { message: 'queue.configure', count: '11', queue: 'defined' }],
     'POST api/v1/workers/:/definitions': () => [`${V1}/workers/w/definitions`, { queues: { worked: {} } }, { message: 'queue.configure', count: '11', queue: 'worked', worker_id: 'w' }],

@@ -82,7 +82,7 @@ describe('a header that promises a confinement', () => {
         await assertServed({ 'X-Queen-Tenant': '00000000-0000-0000-0000-000000000001' });
     });
 
-    it('is refused if it is a scope', async () => {
-        await assertRefused({ 'X-Queen-Scope': '{"v":1,"layers":[]}' }, 403, /x-queen-scope is not supported.*queues claim/);
+    it('is refused if it is a scope that cannot be read', async () => {
+        await assertRefused({ 'X-Queen-Scope': '{"v":1,"layers":[]}' }, 403, /X-Queen-Scope cannot be read/);
     });
 });

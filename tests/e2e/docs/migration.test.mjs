@@ -73,7 +73,7 @@ describe('a broker with authentication', () => {
         assert.deepEqual([await pop('orders', { Authorization: 'Bearer an-api-key' }), await pop('orders', { 'X-Api-Key': 'an-api-key' })], [401, 401]);
     });
 
-    it('confines a caller by the claim of its token, and refuses X-Queen-Scope', async () => {
+    it('confines a caller by the claim of its token, and refuses an unreadable X-Queen-Scope', async () => {
         const confined = await bearer({ queues: ['orders'] });
         assert.deepEqual([await pop('orders', confined), await pop('other', confined)], [204, 403]);
         assert.equal(await pop('other', { ...await bearer(), 'X-Queen-Scope': 'orders' }), 403);

@@ -249,7 +249,7 @@ static void never_takes_unreadable_queues_for_all(void **)
     assert_false(token.caller.confined);
     settings.jwt_queues_claim = "m.q";
     expect("'m':{'q':['a','b*']},'queues':7", TOKEN_VALID);
-    assert_true(token.caller.confined && token.caller.queue_count == 2);
+    assert_true(token.caller.confined && token.caller.grants.list[0].count == 2);
     expect("'m':{},'other':{'queues':['a']}", TOKEN_VALID);
     assert_false(token.caller.confined);
     expect("'m':{'q':null}", TOKEN_BAD_QUEUES);

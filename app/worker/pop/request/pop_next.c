@@ -219,6 +219,13 @@ void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks)
     pop_call_run(call);
 }
 
+void pop_next_cancel(struct pop_next *next)
+{
+    if (next->idle != NULL)
+        pop_call_free(next->idle);
+    next->idle = NULL;
+}
+
 void pop_next_finish(struct pop_next *next, int status, struct buf *results, bool released)
 {
     next->ack_status = status;

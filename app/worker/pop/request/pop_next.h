@@ -30,6 +30,9 @@ void pop_next_overlap(struct pop_next *next, enum pop_next_acks acks);
 /* Before pop_next_finish(): the answer gets no messages, and an early pop is handed back. */
 void pop_next_forgo(struct pop_next *next);
 
+/* In place of pop_next_overlap() and pop_next_finish(), if the acks do not start. */
+void pop_next_cancel(struct pop_next *next);
+
 /* Takes the acks' answer, and ends the request when the pop's is there too. With any status but 200
  * the acks' answer is sent alone.
  * released: they have freed a partition, or a place under maxConcurrency. */

@@ -198,7 +198,11 @@ static int pop_check_names(struct request *r, const struct pop_params *p,
                            struct pop_queue_params *q, struct err *err)
 {
     bool labels = p->kind == POP_OF_LABELS;
-    int status = labels ? 0 : scope_queue(scope_of(r), "queue", &q->queue, err);
+    struct grant_need need = {.op = GRANT_CONSUME,
+                              .partition = p->kind == POP_OF_PARTITION ? grant_name(p->partition)
+                                                                       : grant_all(),
+                              .group = grant_name(q->group)};
+    int status = labels ? 0 : scope_queue_for(scope_of(r), need, &q->queue, err);
     if (status == 0 && p->kind == POP_OF_PARTITION)
         status = name_check("partition", p->partition, err);
     if (status == 0)
@@ -292,6 +296,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     for (size_t i = 0; i < p->count; i++)
         pop_apply_limits(w, p, &p->queues[i]);
     p->timeout = input_clamp("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);
+    p->timeout = scope_limit_wait_ms(r, p->timeout);
     refusal->status = 0;
     return true;
 }

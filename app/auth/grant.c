@@ -1,0 +1,167 @@
+/* Builds layers of grants, and compares them with what a request needs. */
+#include "auth/grant.h"
+
+#include "base/buf.h"
+
+struct grant_layer *grant_layers_add(struct grant_layers *layers, enum grant_source source,
+                                     struct arena *arena)
+{
+    layers->list = arena_grow(arena, layers->list, layers->count, sizeof *layers->list);
+    layers->list[layers->count] = (struct grant_layer){.source = source};
+    return &layers->list[layers->count++];
+}
+
+struct grant *grant_add(struct grant_layer *layer, unsigned ops, struct arena *arena)
+{
+    layer->grants = arena_grow(arena, layer->grants, layer->count, sizeof *layer->grants);
+    struct grant *grant = &layer->grants[layer->count++];
+    *grant = (struct grant){.ops = ops};
+    for (size_t i = 0; i < GRANT_FIELDS; i++)
+        grant->patterns[i] = grant_all();
+    return grant;
+}
+
+static struct slice text_copy(struct slice text, struct slice sub, struct arena *arena)
+{
+    const char *mark = sub.n > 0 ? memmem(text.p, text.n, GRANT_SUB, strlen(GRANT_SUB)) : NULL;
+    if (mark == NULL)
+        return text.n > 0 ? arena_copy(arena, text) : SLICE_LITERAL("");
+    const char *rest = mark + strlen(GRANT_SUB);
+    struct buf filled = {0};
+    buf_put(&filled, text.p, (size_t)(mark - text.p));
+    buf_put_slice(&filled, sub);
+    buf_put(&filled, rest, (size_t)(text.p + text.n - rest));
+    struct slice copy = arena_copy(arena, buf_slice(&filled));
+    buf_free(&filled);
+    return copy;
+}
+
+void grant_layers_append(struct grant_layers *to, struct grant_layers from, struct slice sub,
+                         struct arena *arena)
+{
+    for (size_t l = 0; l < from.count; l++) {
+        struct grant_layer *layer = grant_layers_add(to, from.list[l].source, arena);
+        layer->count = from.list[l].count;
+        layer->grants = arena_zarray(arena, layer->count, sizeof *layer->grants);
+        for (size_t g = 0; g < layer->count; g++) {
+            struct grant *grant = &layer->grants[g];
+            *grant = from.list[l].grants[g];
+            struct slice filling = grant->is_template ? sub : (struct slice){0};
+            for (size_t i = 0; i < GRANT_FIELDS; i++)
+                grant->patterns[i].text = text_copy(grant->patterns[i].text, filling, arena);
+            grant->is_template &= sub.n == 0;
+        }
+    }
+}
+
+static bool pattern_covers(struct grant_pattern granted, struct grant_pattern needed)
+{
+    if (needed.match == MATCH_IRRELEVANT)
+        return true;
+    if (granted.match == MATCH_NAME)
+        return needed.match == MATCH_NAME && slice_equal(granted.text, needed.text);
+    return needed.text.n >= granted.text.n &&
+           slice_equal(granted.text, (struct slice){needed.text.p, granted.text.n});
+}
+
+static bool pattern_is_all(struct grant_pattern pattern)
+{
+    return pattern.match == MATCH_PREFIX && pattern.text.n == 0;
+}
+
+static bool grant_allows(const struct grant *grant, const struct grant_need *need)
+{
+    const struct grant_pattern *granted = grant->patterns;
+    /* A request that finds a timer by its key cannot tell the partition. Where a grant narrows the
+     * keys, those say whose timer it is. */
+    bool key_decides = pattern_is_all(need->partition) && !pattern_is_all(granted[GRANT_KEY]) &&
+                       need->key.match == MATCH_NAME;
+    return (grant->ops & need->op) != 0 && !grant->is_template &&
+           pattern_covers(granted[GRANT_NAME], need->name) &&
+           (key_decides || pattern_covers(granted[GRANT_PARTITION], need->partition)) &&
+           pattern_covers(granted[GRANT_GROUP], need->group) &&
+           pattern_covers(granted[GRANT_KEY], need->key);
+}
+
+static bool layer_allows(const struct grant_layer *layer, const struct grant_need *need)
+{
+    for (size_t i = 0; i < layer->count; i++)
+        if (grant_allows(&layer->grants[i], need))
+            return true;
+    return false;
+}
+
+const struct grant_layer *grant_objector(struct grant_layers layers, const struct grant_need *need)
+{
+    for (size_t i = 0; i < layers.count; i++)
+        if (!layer_allows(&layers.list[i], need))
+            return &layers.list[i];
+    return NULL;
+}
+
+bool grant_layers_manage(struct grant_layers layers)
+{
+    for (size_t i = 0; i < layers.count; i++)
+        if (layers.list[i].source != GRANTS_FROM_QUEUES &&
+            !layer_allows(&layers.list[i], &(struct grant_need){.op = GRANT_MANAGE}))
+            return false;
+    return true;
+}
+
+const char *grant_source_name(enum grant_source source)
+{
+    static const char *const names[] = {[GRANTS_FROM_QUEUES] = "the token's queues claim",
+                                        [GRANTS_FROM_TOKEN] = "the token's grants",
+                                        [GRANTS_FROM_HEADER] = "the grants of X-Queen-Scope"};
+    return names[source];
+}
+
+static const char *op_phrase(enum grant_op op)
+{
+    switch (op) {
+    case GRANT_PRODUCE:
+        return "produce";
+    case GRANT_CONSUME:
+        return "consume";
+    case GRANT_KV_READ:
+    case GRANT_KV_WRITE:
+        return op == GRANT_KV_READ ? "kv read" : "kv write";
+    case GRANT_TIMERS_READ:
+    case GRANT_TIMERS_WRITE:
+        return op == GRANT_TIMERS_READ ? "timers read" : "timers write";
+    default:
+        return "this route";
+    }
+}
+
+static void pattern_describe(const char *noun, struct grant_pattern needed, struct buf *out)
+{
+    if (pattern_is_all(needed))
+        buf_printf(out, ", all %ss", noun);
+    else if (needed.match != MATCH_IRRELEVANT)
+        buf_printf(out, ", %s \"%.*s%s\"", noun, SLICE_ARGS(needed.text),
+                   needed.match == MATCH_PREFIX ? "*" : "");
+}
+
+void grant_explain(const struct grant_layer *objector, const struct grant_need *need,
+                   const char *field, struct err *err)
+{
+    const char *source = grant_source_name(objector->source);
+    if (objector->source == GRANTS_FROM_QUEUES) {
+        (void)err_set(err, "%s does not cover %s \"%.*s\"", source, field,
+                      SLICE_ARGS(need->name.text));
+        return;
+    }
+    struct buf text = {0};
+    pattern_describe("partition", need->partition, &text);
+    pattern_describe("group", need->group, &text);
+    pattern_describe("key", need->key, &text);
+    bool has_template = false;
+    for (size_t i = 0; i < objector->count; i++)
+        has_template |= objector->grants[i].is_template;
+    if (has_template)
+        BUF_PUT_LITERAL(&text, "; a grant with " GRANT_SUB " applies only to minted tokens");
+    (void)err_set(err, "%s do not allow %s for %s \"%.*s\"%.*s", source, op_phrase(need->op), field,
+                  SLICE_ARGS(need->name.text), SLICE_WHOLE(buf_slice(&text)));
+    buf_free(&text);
+}

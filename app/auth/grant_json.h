@@ -1,0 +1,35 @@
+/* Reads grants as users write them, and as the header X-Queen-Scope has them. The results are in
+ * the arena, and an error names the field and its rule. */
+#ifndef AUTH_GRANT_JSON_H
+#define AUTH_GRANT_JSON_H
+
+#include "auth/grant.h"
+
+#include <json-c/json_object.h>
+
+enum { GRANT_MAX_PER_CLAIM = 64, GRANT_MAX_VALUE_BYTES = 256 };
+
+/* Whether a client token's sub may have this character. */
+bool grant_sub_may_have(char c);
+
+/* A name, or with a final * a prefix. */
+struct grant_pattern grant_pattern_of(struct slice text);
+
+/* Adds {"queue":"tel","partition":"{sub}","ops":["produce"]} to the layer. */
+[[nodiscard]] bool grant_read(json_object *object, struct grant_layer *layer, struct arena *arena,
+                              struct err *err);
+
+/* The same for an array of at most `max`, which errors call `name`. */
+[[nodiscard]] bool grant_read_list(json_object *list, const char *name, size_t max,
+                                   struct grant_layer *layer, struct arena *arena, struct err *err);
+
+/* The marked form of a pattern is "*", "=NAME" or "^PREFIX". */
+[[nodiscard]] bool grant_read_marked(json_object *value, struct arena *arena,
+                                     struct grant_pattern *out);
+json_object *grant_new_marked(struct grant_pattern pattern);
+
+/* Appends the layers of a value of X-Queen-Scope. */
+[[nodiscard]] bool grant_read_header(struct slice text, struct grant_layers *layers,
+                                     struct arena *arena, struct err *err);
+
+#endif

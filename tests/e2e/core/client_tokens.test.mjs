@@ -1,0 +1,122 @@
+// POST /api/v1/tokens, and what its tokens may do.
+import assert from 'node:assert/strict';
+import { createHmac, generateKeyPairSync, randomUUID } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { V1, assertDenied, assertRefusal, uncoveredRequests, withClaims, withToken } from '../../lib/grants.mjs';
+import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
+import { SECRET, sign } from '../../lib/tokens.mjs';
+
+const ask = (who, body) => who.send('POST', `${V1}/tokens`, body);
+const claimsOf = (token) => JSON.parse(Buffer.from(token.split('.')[1], 'base64url'));
+const now = () => Math.floor(Date.now() / 1000);
+
+async function mint(c, who, body, headers) {
+    const answer = await ask(who, body);
+    assert.equal(answer.status, 201, answer.text);
+    return { ...answer.json, ...withToken(c, answer.json.token, headers) };
+}
+
+describe('client tokens', () => {
+    const OLD_SECRET = 'an-earlier-secret-'.repeat(4);
+    const c = useQueen({ workers: 1, env: { JWT_SECRET: SECRET, JWT_OLD_SECRETS: OLD_SECRET, QUEEN_TENANCY_HEADER: 'true' } });
+
+    it('gives each sub its own part of the grants', async () => {
+        const queue = unique(), backend = await withClaims(c, { sub: 'backend', grants: [{ queue, partition: '{sub}', ops: ['produce', 'consume'] }] });
+        const device = await mint(c, backend, { sub: 'd1', key: 'backend' });
+        assert.match(device.token, /^qt_eyJ/);
+        assert.deepEqual([device.sub, device.key, device.expiresIn], ['d1', 'backend', 3600]);
+        assert.equal(Date.parse(device.expiresAt), claimsOf(device.token).exp * 1000);
+        assert.equal((await device.push({ queue, partition: 'd1' })).status, 201);
+        assertDenied(await device.push({ queue, partition: 'd10' }));
+        for (const partition of ['backend', '{sub}']) assertDenied(await backend.push({ queue, partition }), /\{sub\}/);
+        assert.equal((await device.ok('GET', `${V1}/pop/queue/${queue}/partition/d1`)).messages[0].producerSub ?? null, null);
+    });
+
+    it("has at most its minter's role, queues, tenant and lifetime", async () => {
+        const [queue, tenant, exp] = [unique(), randomUUID(), now() + 600];
+        const backend = await withClaims(c, { role: 'write-only', queues: [`${queue}*`], exp }, { 'x-queen-tenant': tenant });
+        const device = await mint(c, backend, { sub: 'd1', allow: [{ queue: '*', partition: '{sub}/*', ops: ['produce', 'consume'] }] });
+        assert.equal(claimsOf(device.token).exp, exp);
+        const own = { queue, partition: 'd1/a' };
+        assert.equal((await device.push(own)).status, 201);
+        for (const item of [{ ...own, queue: 'other' }, { queue, partition: 'd2/a' }]) assertDenied(await device.push(item));
+        assertError(await device.send('GET', `${V1}/pop/queue/${queue}/partition/d1%2Fa`), 403, /Insufficient/);
+        assertError(await withToken(c, device.token, { 'x-queen-tenant': randomUUID() }).push(own), 403, /differs/);
+        await (await withClaims(c, {}, { 'x-queen-tenant': tenant })).ok('GET', `${V1}/resources/queues/${queue}`);
+        assertRefusal(await ask(await withClaims(c, { exp: now() - 1 }), { sub: 'd1' }), 401, 'token_expired');
+    });
+
+    it('cannot mint, configure or call any other route that grants do not cover', async () => {
+        const queue = unique(), device = await mint(c, await withClaims(c, { queues: [queue] }), { sub: 'd1' });
+        const wide = await mint(c, await withClaims(c, {}), { sub: 'd1' });
+        for (const who of [device, wide]) {
+            assert.equal((await who.push({ queue })).status, 201);
+            assertRefusal(await ask(who, { sub: 'd2' }), 403, 'forbidden');
+            assertRefusal(await who.send('POST', `${V1}/configure`, { queue }), 403, 'forbidden');
+            for (const request of uncoveredRequests()) assert.equal((await who.send(...request)).status, 403, request[1]);
+        }
+    });
+
+    it('is no ordinary token without its prefix, and has the secret of its minter', async () => {
+        const token = await sign({ role: 'admin' }, undefined, Buffer.from(OLD_SECRET));
+        const device = await mint(c, withToken(c, token), { sub: 'd1' });
+        for (const changed of [device.token.slice(3), `qt_${token}`]) assertError(await withToken(c, changed).push({ queue: 'q' }), 401, /signature/);
+        const end = device.token.lastIndexOf('.');
+        assert.equal(device.token.slice(end + 1), createHmac('sha256', OLD_SECRET).update(device.token.slice(0, end)).digest('base64url'));
+    });
+
+    it('ends at its exp, also in the cache and for a waiting poll', async () => {
+        const queue = unique(), device = await mint(c, await withClaims(c, {}), { sub: 'd1', ttlSeconds: 2 });
+        const polls = await Promise.all([device.send('GET', `${V1}/pop/queue/${queue}?wait=true&timeout=25000`),
+            device.send('POST', `${V1}/fetch`, { entries: [{ queue, offset: 0 }], maxWaitMs: 25000 })]);
+        for (const { status } of polls) assert.ok([200, 204, 401].includes(status));
+        assert.ok(now() < claimsOf(device.token).exp + 20, 'the polls have outlived the token');
+        await until(() => now() >= claimsOf(device.token).exp, 'the token expires');
+        assertRefusal(await device.push({ queue }), 401, 'token_expired');
+    });
+
+    it("does not take over the timers of the sub that it names", async () => {
+        const body = { operations: [{ op: 'schedule', queue: unique(), timerKey: 'k', delayMs: 3600000, data: 1 }] };
+        await (await withClaims(c, { role: 'write-only', sub: 'shop' })).ok('POST', `${V1}/timers`, body);
+        const device = await mint(c, await withClaims(c, { role: 'write-only', sub: 'other' }), { sub: 'shop' });
+        assert.equal((await device.send('POST', `${V1}/timers`, body)).json.reason, 'timers_not_owner');
+    });
+
+    it('names the minter in the audit lines of its changes', async () => {
+        const ns = unique(), device = await mint(c, await withClaims(c, { sub: 'backend' }), { sub: 'd1' });
+        await device.ok('PUT', `${V1}/kv/${ns}/k`, { value: 1, forever: true });
+        await device.ok('DELETE', `${V1}/kv/${ns}/k`);
+        await until(() => new RegExp(`kv.delete.*d1.*minted_by\\W+backend.*${ns}`).test(c.instance.log('worker')), 'the line is logged');
+    });
+
+    it('names the field of a bad request', async () => {
+        const backend = await withClaims(c, { sub: 'backend' }), grant = { queue: 'q', ops: ['produce'] };
+        for (const [field, values] of Object.entries({ sub: [undefined, '', 'a/b', '*', 'x'.repeat(129)], ttlSeconds: [0, 86401, 'x'], role: ['admin'],
+            allow: [[], [{ queue: 'q' }], Array(17).fill(grant), grant] })) {
+            for (const value of values) assertRefusal(await ask(backend, { sub: 'd1', [field]: value }), 400, 'invalid_request', new RegExp(field));
+        }
+        assertRefusal(await ask(backend, { sub: 'd1', key: 'devices' }), 404, 'key_unknown');
+        const allow = Array(16).fill({ ...grant, queue: 'q'.repeat(250), partition: 'p'.repeat(250) });
+        assertRefusal(await ask(backend, { sub: 'd1', allow }), 400, 'invalid_request', /bytes/);
+    });
+});
+
+describe('a host without a secret', () => {
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+    const env = { JWT_ALGORITHM: 'auto', JWT_PUBLIC_KEY: publicKey.export({ type: 'spki', format: 'pem' }) };
+    const c = useQueen({ workers: 1, env }), both = useQueen({ workers: 1, env: { ...env, JWT_SECRET: SECRET } });
+
+    it('mints once it has one beside its public key', async () => {
+        const token = await sign({ role: 'read-write' }, { alg: 'EdDSA' }, privateKey);
+        assertRefusal(await ask(withToken(c, token), { sub: 'd1' }), 409, 'minting_off', /JWT_SECRET.*JWT_ALGORITHM=auto/);
+        assert.equal((await (await mint(both, withToken(both, token), { sub: 'd1' })).push({ queue: unique() })).status, 201);
+    });
+});
+
+describe('a host without authentication', () => {
+    const c = useQueen();
+
+    it('mints nothing, because no token would confine', async () => {
+        assertRefusal(await c.queen.post(`${V1}/tokens`, { sub: 'd1' }), 409, 'minting_off', /authentication is off/);
+    });
+});
