@@ -5319,12 +5319,77 @@ paths:
                   status: {type: string}
                   engine: {type: string}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/tokens:
+    post:
+      operationId: mintToken
+      summary: Mint a client token
+      description: |
+        The new token has the caller's tenant, and at most its roles, grants and lifetime. `{sub}` in a grant becomes `sub`.
+        It works only on the routes that grants cover: push, the pops of named queues, acks, renewals, transactions, fetches, keys and a queue's timers.
+
+        | Refusal | When |
+        |---|---|
+        | 400 `invalid_request` | A field is wrong or unknown, or the token would have over 7,000 bytes. |
+        | 403 `forbidden` | The caller has no token, or a minted one. |
+        | 404 `key_unknown` | `key` is not the `sub` of the caller's token. |
+        | 409 `minting_off` | Authentication is off, or the host has no `JWT_SECRET` to sign with. |
+
+        A proxy can confine any request in the same way, with the header `X-Queen-Scope`. Each of its layers must have a grant that allows the request:
+        `{"v":1,"layers":[[{"kind":"queue","name":"=orders","partition":"^eu/","group":"*","key":"*","ops":["produce"]}]]}`.
+        All six fields are required. `=` starts a name, and `^` a prefix. A value that cannot be read gets 403 `scope_invalid`.
+        What the grants do not allow gets 403 `scope_denied`, as do this route and `/health`.
+      tags: [Status]
+      x-access: any-role
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [sub]
+              additionalProperties: false
+              properties:
+                sub: {type: string, pattern: '^[A-Za-z0-9._@+-]{1,128}$'}
+                ttlSeconds: {type: integer, minimum: 1, maximum: 86400, default: 3600}
+                key: {type: string, description: 'The `sub` of the caller''s token, which takes the place of a stored key.'}
+                allow:
+                  type: array
+                  minItems: 1
+                  maxItems: 16
+                  description: Grants that must hold as well as the caller's. Each has one of `queue`, `kv` and `timers`.
+                  items:
+                    type: object
+                    required: [ops]
+                    additionalProperties: false
+                    properties:
+                      queue: {type: string}
+                      kv: {type: string}
+                      timers: {type: string}
+                      partition: {type: string}
+                      group: {type: string}
+                      key: {type: string}
+                      ops: {type: array, minItems: 1, items: {type: string, enum: [produce, consume, read, write]}}
+      responses:
+        '201':
+          description: Created
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [token, sub, key, expiresAt, expiresIn]
+                properties:
+                  token: {type: string, description: '`qt_` and a JWT'}
+                  sub: {type: string}
+                  key: {type: string}
+                  expiresAt: {type: string, format: date-time}
+                  expiresIn: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/whoami:
     get:
       operationId: getCaller
       summary: Show the role and tenant of the caller
       description: |
-        `confined` means that the token has a `queues` claim, and `operator` that it may call routes that span tenants.
+        `confined` means that the token has a `queues` claim or grants, and `operator` that it may call routes that span tenants.
         `authenticated` means that a token was verified, or that nginx has passed on a user or a role. `subject` is that user, or else the token's `sub`.
       tags: [Status]
       x-access: any-role

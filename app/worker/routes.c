@@ -443,7 +443,7 @@ static void route_call(const struct route *route, struct worker *w, struct reque
     stray_begin(route->change.lacks, c.names);
     if (request_head(r)->task.n > 0 && !request_is_of_task(r))
         input_refuse("header Queen-Task must be plain or encrypted");
-    if (route_check_change(route, &c) && tenancy_admit(&c, route->reach))
+    if (tenancy_admit(&c, route->reach) && route_check_change(route, &c))
         route->call(&c);
     request_input_end();
 }

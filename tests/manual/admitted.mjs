@@ -44,7 +44,7 @@ export const ADMITTED = [
         file: 'tests/e2e/docs/migration.test.mjs',
         test: 'confines a caller by the claim of its token, and not by X-Queen-Scope',
         error: /403 !== 204/,
-        changelog: 'as does any with `X-Queen-Scope`',
+        changelog: '`X-Queen-Scope` was ignored',
     },
     {
         file: 'tests/e2e/core/identity.test.mjs',

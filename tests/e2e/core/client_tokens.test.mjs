@@ -16,9 +16,21 @@ async function mint(c, who, body, headers) {
     return { ...answer.json, ...withToken(c, answer.json.token, headers) };
 }
 
+const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+const PROVIDER = { JWT_ALGORITHM: 'auto', JWT_PUBLIC_KEY: publicKey.export({ type: 'spki', format: 'pem' }) };
+const providersToken = () => sign({ role: 'read-write' }, { alg: 'EdDSA' }, privateKey);
+
 describe('client tokens', () => {
     const OLD_SECRET = 'an-earlier-secret-'.repeat(4);
-    const c = useQueen({ workers: 1, env: { JWT_SECRET: SECRET, JWT_OLD_SECRETS: OLD_SECRET, QUEEN_TENANCY_HEADER: 'true' } });
+    const c = useQueen({ workers: 1, env: {
+        ...PROVIDER, JWT_SECRET: SECRET, JWT_OLD_SECRETS: OLD_SECRET, JWT_SKIP_PATHS: '/health,/api/v1/tokens', QUEEN_TENANCY_HEADER: 'true',
+    } });
+
+    it("mints from an identity provider's token, but not for a caller that is admitted without one", async () => {
+        const device = await mint(c, withToken(c, await providersToken()), { sub: 'd1' });
+        assert.equal((await device.push({ queue: unique() })).status, 201);
+        assertRefusal(await c.queen.post(`${V1}/tokens`, { sub: 'd1' }), 403, 'forbidden', /needs a token/);
+    });
 
     it('gives each sub its own part of the grants', async () => {
         const queue = unique(), backend = await withClaims(c, { sub: 'backend', grants: [{ queue, partition: '{sub}', ops: ['produce', 'consume'] }] });
@@ -75,7 +87,7 @@ describe('client tokens', () => {
         assertRefusal(await device.push({ queue }), 401, 'token_expired');
     });
 
-    it("does not take over the timers of the sub that it names", async () => {
+    it('does not take over the timers of the sub that it names', async () => {
         const body = { operations: [{ op: 'schedule', queue: unique(), timerKey: 'k', delayMs: 3600000, data: 1 }] };
         await (await withClaims(c, { role: 'write-only', sub: 'shop' })).ok('POST', `${V1}/timers`, body);
         const device = await mint(c, await withClaims(c, { role: 'write-only', sub: 'other' }), { sub: 'shop' });
@@ -102,14 +114,10 @@ describe('client tokens', () => {
 });
 
 describe('a host without a secret', () => {
-    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-    const env = { JWT_ALGORITHM: 'auto', JWT_PUBLIC_KEY: publicKey.export({ type: 'spki', format: 'pem' }) };
-    const c = useQueen({ workers: 1, env }), both = useQueen({ workers: 1, env: { ...env, JWT_SECRET: SECRET } });
+    const c = useQueen({ workers: 1, env: PROVIDER });
 
-    it('mints once it has one beside its public key', async () => {
-        const token = await sign({ role: 'read-write' }, { alg: 'EdDSA' }, privateKey);
-        assertRefusal(await ask(withToken(c, token), { sub: 'd1' }), 409, 'minting_off', /JWT_SECRET.*JWT_ALGORITHM=auto/);
-        assert.equal((await (await mint(both, withToken(both, token), { sub: 'd1' })).push({ queue: unique() })).status, 201);
+    it('names the settings that minting needs', async () => {
+        assertRefusal(await ask(withToken(c, await providersToken()), { sub: 'd1' }), 409, 'minting_off', /JWT_SECRET.*JWT_ALGORITHM=auto/);
     });
 });
 

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { before, describe, it } from 'node:test';
 import { V1, assertDenied, assertRefusal, uncoveredRequests, withClaims, withToken } from '../../lib/grants.mjs';
 import { checkout, run } from '../../lib/instance.mjs';
-import { assertError, unique, useQueen } from '../../lib/queen.mjs';
+import { assertError, unique, until, useQueen } from '../../lib/queen.mjs';
 import { SECRET } from '../../lib/tokens.mjs';
 
 describe('grants', () => {
@@ -35,7 +35,7 @@ describe('grants', () => {
             await withClaims(c, {}, scopeHeader([wire('*', ['produce', 'consume'])]))];
         for (const who of callers) {
             for (const request of uncoveredRequests()) assertDenied(await who.send(...request), /route/);
-            const sqs = await c.queen.post('/', {}, { headers: { ...who === callers[2] && scopeHeader([]), authorization: `Bearer ${who.token}`,
+            const sqs = await c.queen.post('/', {}, { headers: { ...who === callers[2] && scopeHeader([]), 'X-Amz-Security-Token': who.token,
                 'X-Amz-Target': 'AmazonSQS.ListQueues', 'Content-Type': 'application/x-amz-json-1.0' } });
             assert.match(sqs.text, /AccessDenied/);
         }
@@ -88,8 +88,9 @@ describe('grants', () => {
         await admin.ok('POST', `${V1}/configure`, { queue, options: { leaseScope: 'message' } });
         const worker = await granted({ queue, partition: 'Default', ops: ['produce', 'consume'] });
         const device = await granted({ queue, partition: 'd1', ops: ['produce', 'consume'] });
-        await worker.push({ queue, uniqueKey: 'k', transactionId: 'secret' });
-        assert.doesNotMatch((await device.push({ queue, partition: 'd1', uniqueKey: 'k' })).text, /secret|duplicate/);
+        await worker.push({ queue, uniqueKey: 'k' });
+        assertError(await device.push({ queue, partition: 'd1', uniqueKey: 'k' }), 400, /uniqueKey applies only/);
+        assertDenied(await device.push({ queue, uniqueKey: 'k' }));
         const job = await take(worker, queue, 'g', 'Default');
         assertDenied(await device.send('POST', `${V1}/ack`, job));
         assert.equal((await worker.ok('POST', `${V1}/ack`, job))[0].success, true);
@@ -104,6 +105,20 @@ describe('grants', () => {
         assert.equal((await who.push({ ...own, expectedOffset: 0 }, { ...own, partition: 'd1/b', expectedOffset: 0 })).status, 201);
         assert.equal((await who.push({ ...own, delaySeconds: 60 })).status, 201);
         assert.equal(await stored(queue, 'd1/a'), 1);
+    });
+
+    it('spools nothing of a push with one foreign item', async () => {
+        const queue = unique(), who = await granted({ queue, partition: 'a', ops: ['produce'] }), own = { queue, partition: 'a' };
+        const maintain = (enabled) => admin.ok('POST', `${V1}/system/maintenance`, { enabled });
+        await maintain(true);
+        try {
+            assertDenied(await who.push(own, { queue, partition: 'b' }));
+            assert.equal((await who.push({ ...own, transactionId: 'last' })).json[0].status, 'buffered');
+        } finally {
+            await maintain(false);
+        }
+        await until(async () => await stored(queue, 'a') > 0, 'the spool drains');
+        assert.equal((await take(admin, queue, 'g', 'a')).transactionId, 'last');
     });
 
     it('stores nothing of a transaction with one foreign part', async () => {
