@@ -55,6 +55,7 @@ const RULES = [
     [/^DELETE \/api\/v1\/(consumer-groups|resources|queues|dlq$)/, 'ADMIN'],
     [/\/(end-lease|erase|truncate)$/, 'ADMIN'],
     [/^GET \/api\/v1\/whoami$/, 'ANY_ROLE'],
+    [/^POST \/api\/v1\/tokens$/, 'ANY_ROLE'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],
     [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed)$/, 'READ'],
     [/^POST .*\/(push|timers|definitions\/create)$/, 'WRITE'],
