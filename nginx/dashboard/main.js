@@ -45,7 +45,7 @@ const SECTIONS = [
     { title: 'Timers', pages: { timers: timersPage } },
     { title: 'Schedules', pages: { schedules: schedulesPage } },
     { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: (caller) => !caller.confined },
-    { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.operator },
+    { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.seesHosts },
 ];
 
 /** @param {() => Content} render */

@@ -2,7 +2,7 @@
 declare namespace Api {
     interface Caller {
         authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only' | 'write-only';
-        operator: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
+        operator: boolean; seesHosts: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
     }
     interface Load { total: number; pending: number; processing: number; deadLetter: number }
     interface Activity {

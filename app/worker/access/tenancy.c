@@ -147,6 +147,8 @@ void tenancy_handle_whoami(const struct route_call *c)
     json_tree_add_text(answer, "tenant", on ? tenant_text : NULL);
     json_tree_add_bool(answer, "mayChooseTenant", on && caller_may(caller, chooser));
     json_tree_add_bool(answer, "confined", caller->confined);
-    json_tree_add_bool(answer, "operator", tenancy_sees_hosts(c));
+    json_tree_add_bool(answer, "operator",
+                       tenancy_sees_hosts(c) && caller_may(caller, ACCESS_ADMIN));
+    json_tree_add_bool(answer, "seesHosts", tenancy_sees_hosts(c));
     request_answer_json(c->r, 200, answer);
 }

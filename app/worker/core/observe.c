@@ -9,6 +9,7 @@
 #include "shm/route_stats.h"
 #include "wire/json.h"
 #include "wire/uri.h"
+#include "worker/access/sign_on.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,6 +119,7 @@ static void failure_log(struct request *r, int status, struct slice reason, stru
         {"status", slice_of(code)},
         {"queue", queue_of(r, key.route)},
         {"reason", answer.n > 0 ? member_text(r, json_or_absent(answer), "error") : reason},
+        {"subject", sign_on_subject(r)},
     };
     logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);
 }

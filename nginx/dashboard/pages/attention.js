@@ -17,7 +17,7 @@ function finding({ tone, title, subject, text }, remedy) {
 
 /** @param {import('../core/findings.js').Advice} advice */
 function remedyLink({ page, query, remedy }, text = remedy) {
-    return page === 'system' && !session.caller?.operator ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
+    return page === 'system' && !session.caller?.seesHosts ? el('span', 'muted', 'Tell the operator.') : link(text, page, query);
 }
 
 /** A queue's remedies are in its diagnosis, unless the advice says otherwise. @param {Api.Finding} found */
