@@ -1275,6 +1275,8 @@ paths:
                   description: replace resets the omitted options, except encryptionEnabled, profile, paused, maxConcurrency, rateLimit, retentionBytes, retentionKeepLast, jobHistory, postponeByPush, sqs, from, where, partitionBy, start and dedupBy. create answers 409 if the queue exists. The default is merge.
                 override: {type: boolean, description: Lets an admin change a protected queue. Other calls get a warning and change nothing.}
                 options: {$ref: '#/components/schemas/QueueOptions'}
+                dryRun: {type: boolean, description: Only report what the call would do.}
+                expect: {$ref: '#/components/schemas/ExpectedOptions'}
       responses:
         '200':
           description: OK
@@ -1285,6 +1287,9 @@ paths:
                 required: [configured, queueId, queue, namespace, task, options]
                 properties:
                   configured: {type: boolean}
+                  dryRun: {type: boolean}
+                  requested: {type: object, description: Only in a dry run. The numbers and rates of the request as they were read.}
+                  deletes: {$ref: '#/components/schemas/Deletions'}
                   queueId: {type: string, format: uuid}
                   partitionId: {type: [string, 'null']}
                   queue: {type: string}
@@ -2817,6 +2822,8 @@ paths:
                 options: {$ref: '#/components/schemas/GroupOptions'}
                 mode: {type: string, enum: [merge, replace], description: 'With replace, the group inherits every option that the call omits.'}
                 override: {type: boolean, description: Lets an admin change a group of a protected queue.}
+                dryRun: {type: boolean, description: Only report what the call would do.}
+                expect: {$ref: '#/components/schemas/ExpectedOptions', description: Among the group's own options}
       responses:
         '200':
           description: OK
@@ -2827,6 +2834,8 @@ paths:
                 required: [configured, queue, consumerGroup, options, ownOptions]
                 properties:
                   configured: {type: boolean}
+                  dryRun: {type: boolean}
+                  requested: {type: object, description: As of configureQueue}
                   queue: {type: string}
                   consumerGroup: {type: string}
                   options: {$ref: '#/components/schemas/GroupOptions', description: All that are in force}
@@ -5389,7 +5398,7 @@ paths:
       operationId: getCaller
       summary: Show the role and tenant of the caller
       description: |
-        `confined` means that the token has a `queues` claim or grants, and `operator` that it may call routes that span tenants.
+        `confined` means that the token has a `queues` claim or grants. `seesHosts` means that it may read the routes that span tenants, and `operator` that it may also change what they control.
         `authenticated` means that a token was verified, or that nginx has passed on a user or a role. `subject` is that user, or else the token's `sub`.
       tags: [Status]
       x-access: any-role
@@ -5409,6 +5418,7 @@ paths:
                   mayChooseTenant: {type: boolean}
                   confined: {type: boolean}
                   operator: {type: boolean}
+                  seesHosts: {type: boolean}
         default: {$ref: '#/components/responses/Error'}
   /metrics:
     get:
@@ -6499,6 +6509,7 @@ components:
             required: [dryRun, changes, warnings]
             properties:
               dryRun: {type: boolean}
+              deletes: {$ref: '#/components/schemas/Deletions'}
               changes:
                 type: array
                 items:
@@ -6902,8 +6913,22 @@ components:
             failed: {type: integer}
             error: {type: [string, 'null']}
           description: With answer=counts.
+    ExpectedOptions:
+      type: object
+      description: Options with the values that the caller has seen, or null for one that was not set. If one differs, a call that would change anything gets 409. So does a call that would create the queue.
+    Deletions:
+      type: array
+      description: Only in a dry run whose options would delete messages at once.
+      items:
+        type: object
+        properties:
+          queue: {type: string}
+          messages: {type: integer, format: int64}
+          unread: {type: integer, format: int64, description: Those among them that a group has not finished}
+          exact: {type: boolean, description: 'False if over 2,000 partitions may lose messages, or if the queue stores over 20,000 batches and more than half of its new retentionBytes.'}
     QueueOptions:
       type: object
+      description: A request may give a duration or a size as text with a unit, such as 1h30m or 5GB.
       properties:
         namespace: {$ref: '#/components/schemas/NameOrEmpty'}
         task: {$ref: '#/components/schemas/NameOrEmpty'}

@@ -2,7 +2,7 @@
 #include "ctl/ctl.h"
 #include "ctl/doctor_database.h"
 #include "ctl/doctor_host.h"
-#include "ctl/remote/duration.h"
+#include "wire/duration.h"
 #include "wire/typed.h"
 
 #include <stdio.h>

@@ -3,10 +3,10 @@
 #include "base/clock.h"
 #include "base/run_file.h"
 #include "ctl/ctl.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "log/spool.h"
 #include "shm/slots.h"
+#include "wire/duration.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -124,9 +124,10 @@ static const struct command commands[] = {
      "Explain why messages are not moving, and suggest a remedy.\n"
      "It shows the blocking messages.",
      remote_command},
-    {TASK_MESSAGES, "tail", "QUEUE [--partition NAME] [-n|--lines N] [-f|--follow]",
+    {TASK_MESSAGES, "tail", "QUEUE [--partition NAME] [-n|--lines N|all] [-f|--follow]",
      "Show the newest messages, without a lease.\n"
-     "It shows the last N (10), and with --follow new ones.",
+     "It shows the last N (10), and with --follow new ones.\n"
+     "-n all --json gives the whole queue, which push --items can copy.",
      remote_command},
     {TASK_MESSAGES, "search",
      "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",
@@ -214,9 +215,11 @@ static const struct command commands[] = {
      "Remove a consumer group from a queue.\n"
      "For the group of pops that name none, give --default-group in place of --group.",
      remote_command},
-    {TASK_QUEUES, "configure", "QUEUE [OPTION=VALUE...] [--group GROUP] [--override]",
+    {TASK_QUEUES, "configure",
+     "QUEUE [OPTION=VALUE...] [--group GROUP] [--override] [--dry-run] [--yes]",
      "Show or set the options of a queue, or of a group.\n"
-     "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m.\n"
+     "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m retentionBytes=5GB.\n"
+     "It sets all or none, and asks before they delete messages.\n"
      "To copy from other queues: from=orders,refunds where='data.total >= 1000'.\n"
      "The value null restores the default, or for a group the queue's value.\n"
      "--override changes a protected queue.",
@@ -225,10 +228,11 @@ static const struct command commands[] = {
      "Print queues' options and schedules as JSON.\n"
      "Defaults and pauses are left out. queenctl apply reads the result.",
      remote_command},
-    {TASK_QUEUES, "apply", "FILE [--dry-run] [--override]",
+    {TASK_QUEUES, "apply", "FILE [--dry-run] [--override] [--yes]",
      "Make the queues that a file names match it.\n"
      "Options and schedules that it omits for them are reset or removed.\n"
      "Pauses stay, and a fault changes nothing. The file - is standard input.\n"
+     "It asks before the new options delete messages.\n"
      "--dry-run shows the differences. --override changes protected queues.",
      remote_command},
     {TASK_QUEUES, "pause", "QUEUE [--group GROUP] [--override] [--yes]",

@@ -10,10 +10,10 @@
 #include "base/uuid.h"
 #include "ctl/ctl.h"
 #include "ctl/mint_grant.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
+#include "wire/duration.h"
 #include "wire/typed.h"
 
 #include <getopt.h>

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
+import { finish } from '../e2e/ctl/program.mjs';
 import { checkout, startInstance } from '../lib/instance.mjs';
 import { skipWithout } from '../lib/release.mjs';
 import { SECRET, sign } from '../lib/tokens.mjs';
@@ -108,6 +109,27 @@ describe('without tokens', () => {
         const { json } = await api('whoami', basic(MARKUP_USER));
         assert.deepEqual([json.authenticated, json.subject, json.role], [true, MARKUP_USER, 'read-only']);
         for (const path of ['/admin/', '/admin/api/v1/whoami']) assert.equal((await send(url, path)).headers['www-authenticate'], 'Basic realm="Queen"');
+    });
+
+    it('queenctl asks for a password behind a password file', async (t) => {
+        const url = `${await c.serve(t, example('auth_basic'))}/admin`;
+        const { err } = await finish(c, ['queues', '--url', url], { code: 4 });
+        assert.match(err, /USER:PASSWORD@/);
+        const credentials = atob(basic('bob').Authorization.slice('Basic '.length)).split(':').map(encodeURIComponent).join(':');
+        await finish(c, ['queues', '--url', url.replace('//', `//${credentials}@`)]);
+    });
+
+    it('calls only an admin an operator', async () => {
+        for (const [role, operator] of [['read-only', false], ['read-write', false], ['admin', true]]) {
+            const { json } = await c.both('whoami', as(role));
+            assert.deepEqual([json.operator, json.seesHosts], [operator, true], role);
+        }
+    });
+
+    it('logs the user of a refused request', async () => {
+        const { headers } = await c.both('dlq/replay', as('read-only'), { body: '{}' });
+        const line = await until(() => c.instance.log('worker').split('\n').find((text) => text.includes(headers['x-request-id']) && text.endsWith('}')), 'the line');
+        assert.equal(JSON.parse(line).subject, 'carol');
     });
 
     it("the manual's password file checks a name even if the http block admits the address", async (t) => {

@@ -243,8 +243,22 @@ static int client_exit_code(const struct client *client)
                                                                             : CTL_FAILED;
 }
 
+/* The broker never asks for a password, so this is a web server in front of it. */
+static bool client_lacks_password(const struct client *client)
+{
+    struct curl_header *challenge;
+    return client->status == 401 &&
+           curl_easy_header(client->channel.curl, "WWW-Authenticate", 0, CURLH_HEADER, -1,
+                            &challenge) == CURLHE_OK &&
+           strncasecmp(challenge->value, "Basic", strlen("Basic")) == 0;
+}
+
 static bool client_read_answer(struct client *client)
 {
+    if (client_lacks_password(client))
+        return err_set(&client->error,
+                       "the web server needs a valid user and password (HTTP 401); give no token, "
+                       "and write USER:PASSWORD@ before the host in QUEENCTL_URL or --url");
     if (!json_validate(arena_copy(&client->arena, buf_slice(&client->received)), &client->answer,
                        &client->error)) {
         client->answer = (struct json_value){0};

@@ -4,13 +4,14 @@
 #include "ctl/remote/columns.h"
 #include "ctl/remote/commands.h"
 #include "ctl/remote/default_group.h"
-#include "ctl/remote/duration.h"
+#include "ctl/remote/deletions.h"
 #include "ctl/remote/groups.h"
 #include "ctl/remote/pause.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
+#include "wire/duration.h"
 #include "wire/json_write.h"
 #include "wire/typed.h"
 #include "wire/utf8.h"
@@ -91,15 +92,12 @@ static void setting_write_sources(struct buf *out, const char *text)
         setting_write_words(out, text);
 }
 
-/* A value is JSON, or else a short form of its type or unit, or else a string. The broker judges
- * it. */
+/* A value is JSON, or else a short form of its type, or else a string. The broker judges it, and
+ * reads units. */
 static void setting_write_value(struct arena *arena, struct buf *out, struct json_value entry,
                                 const char *text)
 {
-    const char *type = answer_text(arena, entry, "type"), *unit = answer_text(arena, entry, "unit");
-    int64_t unit_ms =
-        strcmp(unit, "seconds") == 0 ? DURATION_SECOND_MS : strcmp(unit, "milliseconds") == 0;
-    int64_t count;
+    const char *type = answer_text(arena, entry, "type");
     struct json_value json;
     if (strcmp(answer_text(arena, entry, "format"), "sources") == 0) {
         setting_write_sources(out, text);
@@ -117,8 +115,6 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
     if (is_json &&
         (strcmp(type, "string") != 0 || json.type == JSON_STRING || json.type == JSON_NULL))
         buf_put_slice(out, json.raw);
-    else if (unit_ms > 0 && duration_parse(text, unit_ms, &count))
-        buf_put_int(out, count);
     else if (strcmp(type, "rate") != 0 || !setting_write_rate(arena, out, text))
         json_write_string(out, slice_of(text));
 }
@@ -132,7 +128,8 @@ static const char *setting_example(struct arena *arena, struct json_value entry)
                                              {"retentionSinkHold", "\"\""}};
     static const char *const by_type_or_unit[][2] = {
         {"rate", "100/m"},    {"boolean", "true"},        {"string", "billing"},
-        {"seconds", "1m30s"}, {"milliseconds", "1500ms"}, {"integer", "10"}};
+        {"seconds", "1m30s"}, {"milliseconds", "1500ms"}, {"bytes", "5GB"},
+        {"integer", "10"}};
     const char *type = answer_text(arena, entry, "type"), *unit = answer_text(arena, entry, "unit");
     for (size_t i = 0; i < sizeof by_name / sizeof *by_name; i++)
         if (strcmp(answer_text(arena, entry, "name"), by_name[i][0]) == 0)
@@ -240,6 +237,18 @@ static void configure_print(struct arena *arena, struct json_value owner, struct
     buf_free(&rows);
 }
 
+static bool configure_send(struct client *client, const struct options *options,
+                           struct slice wanted)
+{
+    if (!queue_options_try(client, options, wanted))
+        return false;
+    if (options->value[OPT_DRY_RUN] == NULL)
+        return deletions_confirm(client, options) && queue_options_set(client, options, wanted);
+    deletions_print(client);
+    terminal_note("This is a dry run, so nothing was changed.");
+    return true;
+}
+
 /* `exists`: the queue did before. */
 static bool configure_set(struct client *client, const struct options *options,
                           struct json_value table, bool exists)
@@ -248,7 +257,7 @@ static bool configure_set(struct client *client, const struct options *options,
     bool done = settings_write(&client->arena, options, table, &wanted);
     if (!done)
         client->exit_code = CTL_USAGE;
-    done = done && queue_options_set(client, options, buf_slice(&wanted));
+    done = done && configure_send(client, options, buf_slice(&wanted));
     if (!done && client->status == 400)
         setting_suggest(&client->arena, table, answer_text(&client->arena, client->answer, "error"),
                         options->value[OPT_GROUP] != NULL);
@@ -259,7 +268,7 @@ static bool configure_set(struct client *client, const struct options *options,
     else if (done)
         configure_print(&client->arena, client->answer, table,
                         (struct json_value){JSON_OBJECT, buf_slice(&wanted)});
-    if (done && answer_has(client->answer, "pausedGroups"))
+    if (done && options->value[OPT_DRY_RUN] == NULL && answer_has(client->answer, "pausedGroups"))
         pause_report_remaining(client, options);
     buf_free(&wanted);
     return done;

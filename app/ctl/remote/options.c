@@ -4,10 +4,10 @@
 #include "base/arena.h"
 #include "base/settings_syntax.h"
 #include "ctl/remote/default_group.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
 #include "ctl/remote/typing.h"
 #include "ctl/remote/usage.h"
+#include "wire/duration.h"
 #include "wire/json_field.h"
 #include "wire/typed.h"
 #include "wire/utf8.h"
@@ -186,6 +186,8 @@ static bool options_check_value(int id, const char *value)
     if (known[id].json && !json_field_document(slice_of(value), &json, &err))
         return terminal_error("--%s must be JSON: %s; for example, '{\"kind\":\"daily\"}'",
                               known[id].name, err.text);
+    if (id == OPT_LINES && strcmp(value, OPTIONS_ALL_LINES) == 0)
+        return true;
     int64_t number;
     if ((id == OPT_FROM || id == OPT_TO) && *value != '+' && duration_parse(value, 1, &number))
         return terminal_error("--%s needs a point in time; for that long ago, write -%s",
@@ -195,6 +197,7 @@ static bool options_check_value(int id, const char *value)
         return terminal_error("--%s must be a whole number from %lld to %lld%s%s", known[id].name,
                               (long long)known[id].min, (long long)known[id].max,
                               known[id].seconds ? ", or that many seconds with a unit, such as 5m"
+                              : id == OPT_LINES ? ", or " OPTIONS_ALL_LINES
                                                 : "",
                               options_number_hint(value));
     return true;

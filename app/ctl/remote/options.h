@@ -80,6 +80,9 @@ enum option_id {
 /* An option as a member of a set. */
 #define OPT(name) (UINT64_C(1) << OPT_##name)
 
+/* The value of --lines that has no limit. */
+#define OPTIONS_ALL_LINES "all"
+
 enum {
     OPTIONS_ANY_NUMBER = INT_MAX, /* as max_arguments */
     OPTIONS_REPEATS_MAX = 100,    /* of all options together */

@@ -4,11 +4,11 @@
 #include "ctl/remote/push_batch.h"
 
 #include "base/exit_code.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/interrupt.h"
 #include "ctl/remote/push_input.h"
 #include "ctl/remote/queue_options.h"
 #include "ctl/remote/terminal.h"
+#include "wire/duration.h"
 
 #include <stdlib.h>
 

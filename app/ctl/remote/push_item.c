@@ -2,8 +2,8 @@
 #include "ctl/remote/push_item.h"
 
 #include "base/uuid.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/terminal.h"
+#include "wire/duration.h"
 #include "wire/json_write.h"
 
 static bool item_is_copy(const struct shape *shape)

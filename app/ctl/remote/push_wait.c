@@ -2,9 +2,9 @@
 #include "ctl/remote/push_wait.h"
 
 #include "base/exit_code.h"
-#include "ctl/remote/duration.h"
 #include "ctl/remote/jobs.h"
 #include "ctl/remote/terminal.h"
+#include "wire/duration.h"
 
 #include <unistd.h>
 

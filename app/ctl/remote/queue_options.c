@@ -67,36 +67,45 @@ static bool value_is_stored(struct arena *arena, struct json_value sent, struct 
     }
 }
 
-/* Null asks for a default that only the broker knows, so it is not compared. */
-static bool queue_options_check(struct client *client, const struct options *options,
-                                struct json_value wanted)
+/* Checks the answer of a dry run. Null asks for a default that only the broker knows, so it is not
+ * compared. */
+static bool queue_options_check(struct client *client, struct json_value wanted)
 {
     struct arena *arena = &client->arena;
-    bool refused = client->warned_protected, applied = !refused;
+    struct json_value requested = answer_get(client->answer, "requested");
+    bool applied = true;
     struct json_value key, sent;
     for (struct json_iter it = json_iterate(wanted); json_next_member(&it, &key, &sent);) {
         const char *name = answer_text(arena, key, "");
         struct json_value stored = queue_options_get(client->answer, name);
+        if (answer_has(requested, name))
+            sent = answer_get(requested, name);
         if (sent.type == JSON_NULL || value_is_stored(arena, sent, stored))
             continue;
         if (queue_options_is_rewritten(name) &&
             (json_present(stored) || strcmp(answer_compact(arena, sent), "[]") == 0))
             continue;
-        applied =
-            terminal_error("%s was not set to %s; %s%s", name, answer_compact(arena, sent),
-                           json_present(stored) ? "it is " : "the broker reports no value for it",
-                           answer_compact(arena, stored));
+        applied = terminal_error("%s cannot be set to %s; %s%s", name, answer_compact(arena, sent),
+                                 json_present(stored) ? "it would be "
+                                                      : "the broker reports no value for it",
+                                 answer_compact(arena, stored));
     }
-    if (refused && options->value[OPT_OVERRIDE])
-        client->exit_code = CTL_DENIED;
-    if (refused)
-        return terminal_error("%s is protected and was not changed; %s", options->queue,
-                              options->value[OPT_OVERRIDE] ? "--override needs an admin's token"
-                                                           : "an admin can add --override");
+    if (!applied)
+        terminal_note("Nothing was changed.");
     return applied;
 }
 
-bool queue_options_set(struct client *client, const struct options *options, struct slice wanted)
+static bool queue_options_refuse_protected(struct client *client, const struct options *options)
+{
+    if (options->value[OPT_OVERRIDE])
+        client->exit_code = CTL_DENIED;
+    return terminal_error("%s is protected and was not changed; %s", options->queue,
+                          options->value[OPT_OVERRIDE] ? "--override needs an admin's token"
+                                                       : "an admin can add --override");
+}
+
+static bool queue_options_send(struct client *client, const struct options *options,
+                               struct slice wanted, bool dry_run)
 {
     struct buf body = {0};
     const char *group = options->value[OPT_GROUP];
@@ -104,6 +113,8 @@ bool queue_options_set(struct client *client, const struct options *options, str
     buf_put_slice(&body, wanted);
     if (options->value[OPT_OVERRIDE])
         BUF_PUT_LITERAL(&body, ",\"override\":true");
+    if (dry_run)
+        BUF_PUT_LITERAL(&body, ",\"dryRun\":true");
     if (group != NULL) {
         client_path(client, "consumer-groups/:/queues/:/configure", group, options->queue);
     } else {
@@ -112,9 +123,24 @@ bool queue_options_set(struct client *client, const struct options *options, str
         json_write_string(&body, slice_of(options->queue));
     }
     buf_putc(&body, '}');
+    client_allow_repeat(client, dry_run);
     bool sent = client_send(client, "POST", buf_slice(&body));
     buf_free(&body);
     if (!sent)
         return terminal_error("%s", client->error.text);
-    return queue_options_check(client, options, (struct json_value){JSON_OBJECT, wanted});
+    return !client->warned_protected || queue_options_refuse_protected(client, options);
+}
+
+bool queue_options_try(struct client *client, const struct options *options, struct slice wanted)
+{
+    /* The real call gives the same warnings. */
+    client->expected_warning = options->value[OPT_DRY_RUN] ? NULL : "";
+    bool sent = queue_options_send(client, options, wanted, true);
+    client->expected_warning = NULL;
+    return sent && queue_options_check(client, (struct json_value){JSON_OBJECT, wanted});
+}
+
+bool queue_options_set(struct client *client, const struct options *options, struct slice wanted)
+{
+    return queue_options_send(client, options, wanted, false);
 }

@@ -10,9 +10,13 @@ struct json_value queue_options_get(struct json_value queue, const char *name);
 /* The sources and conditions of a reading queue, which the broker stores in a form of its own. */
 bool queue_options_is_rewritten(const char *name);
 
-/* Sends `wanted`, a JSON object of options, with --override if it was given. Fails unless the
- * queue, or the group of --group, then has these values: the broker answers 200 for a protected
- * queue and for an invalid value. */
+/* A dry run of queue_options_set(). It also fails unless the queue, or the group of --group, would
+ * get exactly these values, because the broker adjusts or ignores some. */
+[[nodiscard]] bool queue_options_try(struct client *client, const struct options *options,
+                                     struct slice wanted);
+
+/* Sends `wanted`, a JSON object of options, with --override if it was given. Fails for a protected
+ * queue that the broker has left alone. */
 [[nodiscard]] bool queue_options_set(struct client *client, const struct options *options,
                                      struct slice wanted);
 

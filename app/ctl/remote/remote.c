@@ -21,7 +21,7 @@
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
 #define JOB      (CURSOR | OPT(OFFSET))
 #define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
-/* Only pause can ask, but a script may add --yes to whatever why suggests. */
+/* resume never asks, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
 
 static const struct remote {
@@ -54,7 +54,10 @@ static const struct remote {
     {"end-lease", NULL, command_end_lease, {1, 1, CHANGE, CURSOR, {0}}},
     {"pause", NULL, command_pause, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
     {"resume", NULL, command_resume, {1, 1, SETTING | OPT(GROUP), 0, {0}}},
-    {"configure", NULL, command_configure, {1, OPTIONS_ANY_NUMBER, SETTING | OPT(GROUP), 0, {0}}},
+    {"configure",
+     NULL,
+     command_configure,
+     {1, OPTIONS_ANY_NUMBER, SETTING | OPT(GROUP), 0, {OPT(DRY_RUN)}}},
     {"export", NULL, command_export, {0, OPTIONS_ANY_NUMBER, 0, 0, {0}}},
     {"apply", NULL, command_apply, {1, 1, SETTING | OPT(DRY_RUN), 0, {0}}},
     {"clear", NULL, command_clear, {1, 1, CHANGE | OPT(OVERRIDE) | OPT(PARTITION), 0, {0}}},

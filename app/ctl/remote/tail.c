@@ -30,9 +30,10 @@ struct tail {
     struct json_object *ids;   /* partition name -> the partitionId that its position belongs to */
     struct json_object *marks; /* partition name -> the ts of the message before its position */
     char since[TIME_SIZE];     /* earlier writes were shown; empty at first */
+    bool has_partition;        /* one was listed */
     /* The current round. */
     struct arena names;
-    const char *safe_time;
+    char safe_time[TIME_SIZE];
     struct partition *partitions;
     struct line *lines;
     size_t partition_count, line_count, arrivals;
@@ -52,6 +53,7 @@ static void tail_add_partition(struct tail *tail, struct json_value row)
     const char *name = answer_text(&tail->names, row, "name");
     if (only != NULL && strcmp(name, only) != 0)
         return;
+    tail->has_partition = true;
     tail->partitions =
         mem_realloc(tail->partitions, (tail->partition_count + 1) * sizeof *tail->partitions);
     tail->partitions[tail->partition_count++] = (struct partition){
@@ -59,30 +61,41 @@ static void tail_add_partition(struct tail *tail, struct json_value row)
         answer_int(row, "logStart"), answer_int(row, "lastOffset") + 1};
 }
 
-/* Starts a round by listing the partitions written since the previous one. */
-static bool tail_list(struct tail *tail)
+/* Adds a page of the partitions written since the previous round. *after is NULL for the first
+ * page, and becomes NULL after the last. */
+static bool tail_list_page(struct tail *tail, const char **after)
 {
     struct client *client = tail->client;
+    struct json_object *body = json_tree_new(), *entry = tail_entry(tail, body);
+    json_tree_add_text(entry, "since", *tail->since != '\0' ? tail->since : NULL);
+    json_tree_add_text(entry, "after", *after);
+    arena_free(&client->arena);
+    client_path(client, "partitions/changed");
+    client_allow_repeat(client, true);
+    if (!client_call(client, "POST", body))
+        return false;
+    struct json_value page = answer_first(client->answer, "entries"), row;
+    if (answer_has(page, "error"))
+        return client_not_found(client, "queue", tail->options->queue);
+    if (*after == NULL)
+        (void)snprintf(tail->safe_time, sizeof tail->safe_time, "%s",
+                       answer_text(&client->arena, client->answer, "safeTime"));
+    for (struct json_iter it = answer_each(page, "partitions"); json_next(&it, &row);)
+        tail_add_partition(tail, row);
+    *after = answer_has(page, "next") ? answer_text(&tail->names, page, "next") : NULL;
+    return true;
+}
+
+/* Starts a round by listing all those partitions. */
+static bool tail_list(struct tail *tail)
+{
     const char *after = NULL;
     arena_free(&tail->names);
     tail->partition_count = 0;
     do {
-        struct json_object *body = json_tree_new(), *entry = tail_entry(tail, body);
-        json_tree_add_text(entry, "since", *tail->since != '\0' ? tail->since : NULL);
-        json_tree_add_text(entry, "after", after);
-        arena_free(&client->arena);
-        client_path(client, "partitions/changed");
-        client_allow_repeat(client, true);
-        if (!client_call(client, "POST", body))
+        if (!tail_list_page(tail, &after))
             return false;
-        struct json_value page = answer_first(client->answer, "entries"), row;
-        if (answer_has(page, "error"))
-            return client_not_found(client, "queue", tail->options->queue);
-        for (struct json_iter it = answer_each(page, "partitions"); json_next(&it, &row);)
-            tail_add_partition(tail, row);
-        after = answer_has(page, "next") ? answer_text(&tail->names, page, "next") : NULL;
     } while (after != NULL);
-    tail->safe_time = answer_text(&tail->names, client->answer, "safeTime");
     return true;
 }
 
@@ -226,6 +239,45 @@ static bool tail_show_last(struct tail *tail, size_t wanted)
     return tail_print(tail);
 }
 
+static bool tail_show_whole(struct tail *tail, struct partition *partition)
+{
+    while (partition->next < partition->end)
+        if (!tail_fetch(tail, partition) || !tail_print(tail))
+            return false;
+    if (tail->options->value[OPT_FOLLOW])
+        tail_finish(tail, partition);
+    else
+        json_object_object_del(tail->marks, partition->name);
+    return true;
+}
+
+/* Shows every message, one partition after the other. It holds only one page of partitions and one
+ * of messages. */
+static bool tail_show_all(struct tail *tail)
+{
+    const char *after = NULL;
+    do {
+        if (!tail_list_page(tail, &after))
+            return false;
+        for (size_t i = 0; i < tail->partition_count; i++)
+            if (!tail_show_whole(tail, &tail->partitions[i]))
+                return false;
+        after = after != NULL ? arena_cstr(&tail->client->arena, slice_of(after)) : NULL;
+        arena_free(&tail->names);
+        tail->partition_count = 0;
+    } while (after != NULL);
+    return true;
+}
+
+static bool tail_show_stored(struct tail *tail)
+{
+    const char *lines = tail->options->value[OPT_LINES];
+    if (lines != NULL && strcmp(lines, OPTIONS_ALL_LINES) == 0)
+        return tail_show_all(tail);
+    return tail_list(tail) &&
+           tail_show_last(tail, (size_t)options_number(tail->options, OPT_LINES, DEFAULT_LINES));
+}
+
 /* Continues behind the last message shown, unless the partition was deleted and created again.
  * A new id alone does not prove that, because a job partition continues the offsets of Default. */
 static bool tail_resume(struct tail *tail, struct partition *partition)
@@ -296,11 +348,10 @@ bool command_tail(struct client *client, const struct options *options)
                         .positions = json_tree_new(),
                         .ids = json_tree_new(),
                         .marks = json_tree_new()};
-    bool done = tail_list(&tail) &&
-                tail_show_last(&tail, (size_t)options_number(options, OPT_LINES, DEFAULT_LINES));
+    bool done = tail_show_stored(&tail);
     if (done && options->value[OPT_FOLLOW])
         done = tail_follow(&tail);
-    else if (done && tail.partition_count == 0 && options->value[OPT_PARTITION] != NULL)
+    else if (done && !tail.has_partition && options->value[OPT_PARTITION] != NULL)
         done = client_not_found(client, "partition", options->value[OPT_PARTITION]);
     tail_keep(&tail, 0);
     free(tail.lines);

@@ -23,6 +23,10 @@
 PG_STATEMENT(configure_statement, "configure",
              "select " CONFIGURE_COLUMNS " from queen.guarded_configure_v1($1, $2::jsonb, $3, $4)",
              PG_TEXT, PG_TEXT, PG_BOOL, PG_BOOL);
+PG_STATEMENT(try_statement, "configure_try",
+             "select answer::text, warnings::text"
+             " from queen.configure_try_v1($1, null, $2::jsonb, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_BOOL, PG_BOOL);
 enum {
     CONFIGURE_ANSWER,
     CONFIGURE_WARNINGS,
@@ -78,6 +82,13 @@ struct slice configure_report(struct admin_call *call, const PGresult *r, struct
     return pg_get_bytes(r, 0, CONFIGURE_PENDING);
 }
 
+int configure_render_dry_run(struct admin_call *call, const PGresult *r, struct buf *body)
+{
+    configure_warn(call->r, pg_get_bytes(r, 0, CONFIGURE_WARNINGS));
+    buf_put_slice(body, pg_get_bytes(r, 0, CONFIGURE_ANSWER));
+    return 200;
+}
+
 static int configure_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     return confirm_changes(call, configure_report(call, r, body), body);
@@ -115,15 +126,17 @@ struct slice configure_body(struct request *r, const struct json_field *fields, 
 /* Reads the queue's name, and the JSON that SQL takes the options from. A fault without a code is
  * one of the body's form. */
 static bool configure_read(struct request *r, struct slice *name, struct slice *json,
-                           struct reader_fault *fault)
+                           bool *is_dry_run, struct reader_fault *fault)
 {
     struct err *err = &fault->text;
-    struct json_value body, queue, options, mode, override, namespace, task;
+    struct json_value body, queue, options, mode, override, namespace, task, expect, dry_run;
     const struct json_field fields[] = {{"queue", &queue},         {"options", &options},
                                         {"mode", &mode},           {"override", &override},
-                                        {"namespace", &namespace}, {"task", &task}};
+                                        {"namespace", &namespace}, {"task", &task},
+                                        {"expect", &expect},       {"dryRun", &dry_run}};
     if (!json_field_document(request_body(r), &body, err) ||
-        !json_field_peek(body, JSON_FIELDS(fields), err))
+        !json_field_peek(body, JSON_FIELDS(fields), err) ||
+        !change_guard_read_dry_run(dry_run, is_dry_run, err))
         return false;
     if (queue.type != JSON_STRING)
         return err_set(err, "queue is required and must be a string");
@@ -132,6 +145,8 @@ static bool configure_read(struct request *r, struct slice *name, struct slice *
     if (json_present(options) && json_field_as_object(options).type != JSON_OBJECT)
         return err_set(err, "options must be an object such as {\"leaseTime\":60}, found %s",
                        json_type_name(options.type));
+    if (options.type != JSON_OBJECT && json_present(expect))
+        return err_set(err, "expect needs an options object");
     if (options.type != JSON_OBJECT) { /* the options are at the top level */
         option_names_check(body, JSON_FIELDS(fields));
         bool valid = json_field_screen(body, err) && reader_options_check(r, &body, fault);
@@ -167,11 +182,13 @@ void configure_handle(const struct route_call *c)
     struct err err;
     struct slice name, body;
     /* It would pause every group and partition. */
-    if (configure_pauses(r) &&
-        !change_guard_admit(c, (struct change_rule){TARGET_PARTITIONS, .field = FIELD_MODE}))
+    const struct change_rule of_pause = {TARGET_PARTITIONS, .has_dry_run = true,
+                                         .field = FIELD_MODE};
+    if (configure_pauses(r) && !change_guard_admit(c, of_pause))
         return;
     struct reader_fault fault = {0};
-    if (!configure_read(r, &name, &body, &fault)) {
+    bool dry_run = false;
+    if (!configure_read(r, &name, &body, &dry_run, &fault)) {
         if (fault.code != NULL)
             admin_answer_coded(r, 400, fault.code, fault.text.text);
         else
@@ -184,11 +201,12 @@ void configure_handle(const struct route_call *c)
         request_answer_error(r, status, "bad body: %s", err.text);
         return;
     }
-    struct admin_call *call = admin_call_new(c->w, r, &configure_statement, configure_build);
+    struct admin_call *call =
+        admin_call_new(c->w, r, dry_run ? &try_statement : &configure_statement, configure_build);
     call->text[0] = name;
     call->text[1] = body;
-    call->render = configure_render;
-    task_guard_await(call, name, configure_start);
+    call->render = dry_run ? configure_render_dry_run : configure_render;
+    task_guard_await(call, name, dry_run ? admin_call_start : configure_start);
 }
 
 PG_STATEMENT(delete_statement, "queue_delete",

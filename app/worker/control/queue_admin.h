@@ -29,6 +29,9 @@ struct slice configure_body(struct request *r, const struct json_field *fields, 
 [[nodiscard]] struct slice configure_report(struct admin_call *call, const PGresult *r,
                                             struct buf *body);
 
+/* The render() for the answer and the warnings of configure_try_v1. */
+int configure_render_dry_run(struct admin_call *call, const PGresult *r, struct buf *body);
+
 /* The audited call that deletes a queue (a stored name), for admin_call_start(). */
 struct admin_call *queue_delete_call(struct worker *w, struct request *r, struct slice queue);
 

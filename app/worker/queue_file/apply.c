@@ -277,6 +277,20 @@ static void row_audit(struct apply_call *apply, const PGresult *r, int row)
     audit_done(audit, count);
 }
 
+/* Appends the member `deletes`, if a dry run has found messages that would go. */
+static void deletes_write(const PGresult *r, struct buf *body)
+{
+    size_t count = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        if (!row_is(r, row, "deletes"))
+            continue;
+        buf_put_slice(body, slice_of(count++ == 0 ? ",\"deletes\":[" : ","));
+        json_write_compact(body, pg_get_bytes(r, row, ROW_SUBJECT));
+    }
+    if (count > 0)
+        buf_putc(body, ']');
+}
+
 static int write_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     struct apply_call *apply = apply_of(&call->pg.job);
@@ -288,7 +302,7 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
         else if (row_is(r, row, "description"))
             description = pg_get_bytes(r, row, ROW_SUBJECT);
         else if (!row_is(r, row, "warning") && !row_is(r, row, "audit") &&
-                 !row_is(r, row, "group_audit"))
+                 !row_is(r, row, "group_audit") && !row_is(r, row, "deletes"))
             row_write(apply, r, row, body);
     BUF_PUT_LITERAL(body, "],\"warnings\":[");
     for (int row = 0; row < PQntuples(r); row++)
@@ -298,6 +312,7 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
             doubts_write_new_queue(pg_get_bytes(r, row, ROW_QUEUE), body);
     doubts_write(&apply->file, request_arena(call->r), body);
     buf_putc(body, ']');
+    deletes_write(r, body);
     if (description.n > 0) {
         BUF_PUT_LITERAL(body, ",\"queues\":");
         json_write_compact(body, description);

@@ -2,10 +2,13 @@
 #include "worker/schedules/schedule_definition.h"
 
 #include "base/clock.h"
+#include "wire/duration.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
 #include "wire/utf8.h"
+
+#include <ctype.h>
 
 enum { EVERY_MAX_S = 3650 * DAY_SECONDS };
 
@@ -18,6 +21,23 @@ bool schedule_definition_start(struct schedule_definition *def, time_t after, st
     return valid;
 }
 
+/* Seconds, or a duration such as "5m". */
+static bool interval_read(struct json_value every, struct arena *arena, int64_t *seconds,
+                          struct err *err)
+{
+    struct slice text = every.type == JSON_STRING ? json_prose(every, arena) : (struct slice){0};
+    if (text.n == 0 || !isalpha((unsigned char)text.p[text.n - 1]))
+        return json_field_range(every, "everySeconds", 1, EVERY_MAX_S, seconds, err);
+    if (memchr(text.p, '\0', text.n) == NULL &&
+        duration_parse(arena_cstr(arena, text), DURATION_SECOND_MS, seconds) && *seconds >= 1 &&
+        *seconds <= EVERY_MAX_S)
+        return true;
+    return err_set(err,
+                   "everySeconds must be from 1 to %d seconds, or such a duration as 90s, 1h30m "
+                   "or 7d, found \"%.*s\"",
+                   (int)EVERY_MAX_S, INPUT_QUOTE(text));
+}
+
 static bool timing_read(struct schedule_definition *def, struct arena *arena,
                         struct json_value cron, struct json_value zone, struct json_value every,
                         struct err *err)
@@ -28,7 +48,7 @@ static bool timing_read(struct schedule_definition *def, struct arena *arena,
         if (json_present(zone))
             input_refuse("timezone applies only to cron");
         def->cron = def->zone = SLICE_LITERAL("");
-        return json_field_range(every, "everySeconds", 1, EVERY_MAX_S, &def->every_s, err);
+        return interval_read(every, arena, &def->every_s, err);
     }
     def->zone = SLICE_LITERAL("UTC");
     if (!json_field_text(cron, "cron", arena, &def->cron, err) ||

@@ -7,6 +7,7 @@
 #include "fcgi/request_input.h"
 #include "log/cipher.h"
 #include "log/spread.h"
+#include "wire/input.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
@@ -30,7 +31,7 @@ struct put_call {
     struct schedule_definition def;
     struct slice stored; /* its payload and attributes, sealed */
     int64_t same_us;     /* updated_at of a stored schedule with this definition; 0 = none */
-    bool created;
+    bool created, creates_queue;
 };
 
 static struct put_call *put_of(struct admin_call *call)
@@ -108,6 +109,11 @@ static int write_render(struct admin_call *call, const PGresult *r, struct buf *
     }
     schedule_tell_keeper(call->w, r);
     audit_done(call->audit, 1);
+    if (put_of(call)->creates_queue)
+        request_warn(call->r,
+                     INPUT_NOTE "the queue \"%.*s\" did not exist, so this schedule created it; "
+                                "if the name is misspelt, delete that queue",
+                     INPUT_QUOTE(scope_plain_name(call->text[0])));
     return put_answer(put_of(call), r, true, body);
 }
 
@@ -118,6 +124,7 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
     if (!pg_get_bool(r, 0, SCHEDULE_MEETS_CONDITIONS))
         return schedule_condition_render_failed(call, r, body);
     put->created = pg_is_null(r, 0, SCHEDULE_KEY);
+    put->creates_queue = !pg_get_bool(r, 0, SCHEDULE_HAS_QUEUE);
     if (!put->created && put_changes_nothing(put, r))
         return put_answer(put, r, false, body);
     if (!put->created && schedule_definition_is_stored(&put->def, call, r, 0))

@@ -13,7 +13,8 @@
 enum { TIMES_SHOWN = 3 };
 
 PG_STATEMENT(look_statement, "schedule_look",
-             "select " SCHEDULE_COLUMNS ", queen.schedule_meets_v1(updated_at, $3, $4)"
+             "select " SCHEDULE_COLUMNS ", queen.schedule_meets_v1(updated_at, $3, $4),"
+             " exists (select from queen.queues where queues.name = $1)"
              " from queen.await_standby_v1() left join queen.schedule_get_v1($1, $2) on true",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT);
 const struct pg_statement *const schedule_look = &look_statement;

@@ -39,7 +39,8 @@ enum {
     SCHEDULE_SKIP_REASON,
     SCHEDULE_BLOCKED_BY, /* JSON */
     SCHEDULE_NOW,
-    SCHEDULE_MEETS_CONDITIONS, /* only from schedule_look */
+    SCHEDULE_MEETS_CONDITIONS, /* only from schedule_look, like the next */
+    SCHEDULE_HAS_QUEUE,
 };
 
 /* The read before a change, for schedule_bind_write(). It returns one row, whose key is NULL if

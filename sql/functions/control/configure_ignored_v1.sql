@@ -15,11 +15,15 @@ as $$
     from jsonb_each_text(
         case
             when jsonb_typeof(p_body -> 'options') = 'object' then p_body -> 'options'
-            else p_body - 'mode' - 'options'
+            else p_body - 'mode' - 'options' - 'dryRun'
         end) as sent
     left join queen.queue_options_v1() as spec on spec.option = sent.key
     cross join lateral (
-        select case when spec.type = 'integer' then sent.value::numeric end as number
+        select case
+            when spec.type = 'integer'
+                then trunc(
+                    coalesce(queen.configure_number_v1(sent.value, spec.unit), sent.value::numeric))
+        end as number
     ) as n
     cross join lateral (
         select case

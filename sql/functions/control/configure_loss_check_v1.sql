@@ -3,9 +3,7 @@
 --
 -- Parameters: p_changed  the names of the options that have a new value
 -- Raises:     SQLSTATE 22L01
--- Algorithm:  a new reader's group skips what its source holds, unless start is all. If it is the
---             first group there, completedRetentionSeconds then works like an age limit.
--- Tables:     queues, log_groups, those of queue_change_loss_v1 (read)
+-- Tables:     those of configure_affected_v1 and queue_change_loss_v1 (read)
 -- Locks:      none
 create or replace function queen.configure_loss_check_v1(
     p_old queen.queues, p_new queen.queues, p_changed text[]
@@ -20,23 +18,17 @@ begin
     if not p_changed && (c_deleting || text 'from') then
         return;
     end if;
-    select change.options, (change.before).name, loss.*
+    select (change.before).name, loss.*,
+           case
+               when change.is_source then 'from'
+               else (
+                   select string_agg(changed.option, ', ')
+                   from unnest(p_changed) as changed (option)
+                   where changed.option = any (c_deleting)
+               )
+           end as options
     into v_refused
-    from (
-        select string_agg(changed.option, ', ') as options, p_old as before, p_new as after
-        from unnest(p_changed) as changed (option)
-        where changed.option = any (c_deleting)
-        union all
-        select 'from', source,
-               jsonb_populate_record(
-                   source,
-                   jsonb_build_object('retention_seconds', source.completed_retention_seconds))
-        from queen.reader_sources_v1(p_new) as listed
-        join queen.queues source on source.name = listed.stored_name
-        where p_new.reads_start is distinct from 'all'
-          and queen.scope_has_v1(source.name)
-          and not exists (select from queen.log_groups where log_groups.queue_id = source.id)
-    ) as change
+    from queen.configure_affected_v1(p_old, p_new) as change
     cross join lateral queen.queue_change_loss_v1(change.before, change.after) as loss
     where loss.messages > 0 or not loss.is_exact
     limit 1;

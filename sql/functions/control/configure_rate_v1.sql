@@ -27,7 +27,8 @@ begin
             using errcode = '22023';
     end if;
     for v_field in
-        select * from jsonb_to_recordset(p_fields) as f (name text, min bigint, max bigint)
+        select *
+        from jsonb_to_recordset(p_fields) as f (name text, min bigint, max bigint, unit text)
     loop
         if p_value ->> v_field.name is null then
             raise exception '% needs %, a whole number from % to %',
@@ -38,7 +39,7 @@ begin
             || jsonb_build_object(
                 v_field.name, queen.configure_integer_v1(
                     p_option || '.' || v_field.name, p_value -> v_field.name, v_field.min,
-                    v_field.max, true));
+                    v_field.max, true, v_field.unit));
     end loop;
     return v_rate;
 end

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_queue  name ('' is allowed)
 --             p_body   the request: namespace, task, options (or the options at top level), mode,
---                 override
+--                 override, expect
 --             p_admin  the caller may override the protection of a queue, and delete messages
 --             p_literal  every option is meant, so configure_meant_v1 does not apply
 --             p_checked  as of reader_options_meant_v1
@@ -165,6 +165,12 @@ begin
         where not (v_new -> spec.col <@ (v_old -> spec.col)
                    and v_new -> spec.col @> (v_old -> spec.col))
     );
+    if p_body -> 'expect' <> 'null' then
+        perform queen.configure_expect_check_v1(
+            p_body -> 'expect',
+            case when not v_is_new then queen.queue_options_json_v1(v_old_row)::jsonb end,
+            changed);
+    end if;
     v_refusal := queen.configure_refusal_v1(v_old_row, p_body, p_admin, changed);
     if v_refusal is not null then
         if changed <> '{}' then

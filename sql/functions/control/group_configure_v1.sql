@@ -1,10 +1,10 @@
 -- group_configure_v1: changes the options in which a group differs from its queue.
 --
--- Parameters: p_body    the request: options, mode, override
+-- Parameters: p_body    the request: options, mode, override, expect
 --             p_admin   the caller may override the protection of the queue
 --             p_strict  the request has Prefer: handling=strict
 -- Returns:    as configure_v2; answer is NULL if there is no such queue
--- Raises:     SQLSTATE 22023 for a bad mode, option or group, and that of configure_strict_check_v1
+-- Raises:     SQLSTATE 22023 for a bad mode, option or group, and those of its checks
 -- Algorithm:  a value becomes the group's own, even if the queue has the same. null inherits again,
 --             and in the mode replace so does an absent option.
 --             The group need not exist, and is not subscribed by this.
@@ -70,6 +70,10 @@ begin
     );
 
     -- 3. Store them unless the queue is protected.
+    if p_body -> 'expect' <> 'null' then
+        perform queen.configure_expect_check_v1(
+            p_body -> 'expect', queen.group_own_options_v1(v_old)::jsonb, changed);
+    end if;
     v_refusal := queen.configure_refusal_v1(v_queue, p_body, p_admin, changed);
     if changed = '{}' then
         perform queen.await_standby_v1();

@@ -18,6 +18,7 @@
 --             warning   subject is the text
 --             audit     subject lists the changed options, and old_value the weakened safeguards
 --             group_audit  subject is a group, and old_value lists its changed options
+--             deletes   only in a dry run: subject is an entry of configure_deletes_v1
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
 -- Tables:     queues, schedules (insert, update, delete)
 -- Locks, in order: that of readers_turn_v1 if one of the queues is or becomes a reader, the queues'
@@ -63,6 +64,8 @@ declare
     v_configuring text;
     v_queue queen.queues;
     v_wanted record;
+    v_old_rows queen.queues[];
+    v_new_rows queen.queues[];
 begin
     -- 1. Wait for other changes of reading queues. Lock the schedules, create the missing queues,
     --    and lock the queues.
@@ -101,6 +104,11 @@ begin
         from queen.queue_apply_options_v1(
             queue_name, c_options[v_index], queue_name <> all (v_existing), p_override, p_admin
         ) as change;
+        if found and p_dry_run then
+            v_old_rows := v_old_rows || v_queue;
+            v_new_rows := v_new_rows
+                || (select queues from queen.queues where queues.name = queue_name);
+        end if;
         v_configuring := null;
         if v_queue.group_overrides is not null or p_groups[v_index] <> '{}' then
             return query
@@ -167,7 +175,14 @@ begin
     end if;
 exception
     when sqlstate 'QS004' then
-        return; -- the rows outlast the rollback
+        -- The rows so far outlast the rollback.
+        return query
+        select distinct on (entry -> 'queue') (v_new_rows[place]).name, text 'deletes' as kind,
+               entry::text as subject, null::text as old_value, null::text as new_value,
+               null::queen.schedules as schedule
+        from generate_subscripts(v_new_rows, 1) as place,
+             queen.configure_deletes_v1(v_old_rows[place], v_new_rows[place]) as entry
+        order by entry -> 'queue', entry -> 'messages' desc;
     when data_exception then
         if v_configuring is null then
             raise;

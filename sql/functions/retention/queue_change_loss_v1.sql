@@ -4,10 +4,9 @@
 -- Parameters: p_old, p_new  the queue before and after the change
 -- Returns:    messages  in each partition, those that its slowest group has not finished
 --             is_exact  false if the queue is too large to tell, so the loss may be any number
--- Algorithm:  only a limit that becomes stricter counts, so most changes read nothing.
---             It reads up to c_most_partitions partitions. Unless a resting one has a backlog, it
+-- Algorithm:  it reads up to c_most_partitions partitions. Unless a resting one has a backlog, it
 --             reads only the active ones.
--- Tables:     log_partitions, log_segments, log_groups, log_jobs, those of queue_size_cutoff_v1,
+-- Tables:     log_partitions, log_segments, log_groups, log_jobs, those of queue_change_cutoff_v1,
 --             queue_rest_v1, log_active_v1, log_filled_v1 and groups_unfinished_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_change_loss_v1(
@@ -17,17 +16,12 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
-    c_at_once constant interval := '1 minute';
     c_most_partitions constant int := 2000;
     c_most_copies constant int := 10000;
     c_keep_last constant int := coalesce(p_new.retention_keep_last, 0);
-    c_spares_less constant boolean := c_keep_last < coalesce(p_old.retention_keep_last, 0);
-    c_age constant interval := queen.job_age_limit_v1(p_new);
-    c_bytes constant bigint := nullif(queen.queue_byte_limit_v1(p_new), 0);
-    c_ages_sooner constant boolean := (c_age >= queen.job_age_limit_v1(p_old)) is not true;
     v_aged timestamptz;
     v_cutoff timestamptz;
-    v_size_is_exact boolean := true;
+    v_size_is_exact boolean;
     v_ids uuid[];
     v_copies bigint;
 begin
@@ -35,17 +29,9 @@ begin
     is_exact := true;
 
     -- 1. Find the time before which messages go.
-    if c_ages_sooner or c_spares_less then
-        v_aged := clock_timestamp() + c_at_once - c_age;
-    end if;
-    if c_bytes is not null
-        and (c_spares_less or queen.queue_byte_limit_v1(p_old) not between 1 and c_bytes)
-    then
-        select size.cutoff, size.is_exact
-        into v_cutoff, v_size_is_exact
-        from queen.queue_size_cutoff_v1(p_new) as size;
-    end if;
-    v_cutoff := greatest(v_cutoff, v_aged);
+    select limits.cutoff, limits.aged, limits.is_exact
+    into v_cutoff, v_aged, v_size_is_exact
+    from queen.queue_change_cutoff_v1(p_old, p_new) as limits;
     if v_cutoff is null then
         return;
     end if;
@@ -90,7 +76,7 @@ begin
         select
         from queen.log_groups reader
         join queen.log_jobs job on job.group_id = reader.id
-        where c_ages_sooner
+        where v_aged is not null
           and reader.queue_id = p_new.id
           and job.copied_at < v_aged
           and job.due_at < 'infinity'

@@ -46,7 +46,6 @@ describe('input that narrows a change', () => {
         for (const [route, body] of [
             ['push', { items: [item] }], ['ack', ack], ['ack/batch', { acknowledgments: [ack] }],
             ['transaction', { operations: [{ type: 'push', items: [item] }] }],
-            ['configure', { queue, options: { paused: true } }], ['configure', { queue, paused: true }],
             ['consumer-groups/g/subscription', { subscriptionTimestamp: 'now' }],
             [`dlq/${ZERO_UUID}/replay`, {}], [`messages/${ZERO_UUID}/a/retry`, {}], [`messages/${ZERO_UUID}/a/dlq`, {}],
             [`PUT kv/${queue}/k`, { value: 1, forever: true }], [`DELETE kv/${queue}/k`, {}], ['kv', { operations: [] }], ['locks', { operations: [] }],

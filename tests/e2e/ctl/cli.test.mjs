@@ -120,7 +120,6 @@ describe('queenctl over HTTP', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['a'], G);
         await ctl([...seek, 'end', '-p', 'Default', '--yes']);
         assert.equal((await json(['lag', queue])).groups[0].totalLag, 0);
-        await ctl(['seek', queue, '-g', 'misspelled', '--to', 'end', '--yes'], { code: 5 });
     });
 
     it('dlq replay asks on a terminal, shows progress and keeps the order across steps', async () => {

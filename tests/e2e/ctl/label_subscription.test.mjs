@@ -13,11 +13,11 @@ describe('queenctl and a group that has joined a queue by its labels', () => {
         return queue;
     }
 
-    it('seeks it before its first pop there, and makes no group of a misspelling', async () => {
+    it('seeks it before its first pop there, and warns of a misspelling', async () => {
         const queue = await joined();
-        const seek = (group, options) => finish(c, ['seek', queue, '--group', group, '--to', 'end', '--yes'], options);
-        assert.match((await seek('biling', { code: 5 })).err, /consumer group biling not found/);
-        assert.match((await seek('billing')).err, /Messages to skip: 1\./);
+        const seek = (group, flag, options) => finish(c, ['seek', queue, '--group', group, '--to', 'end', flag], options);
+        assert.match((await seek('biling', '--dry-run', { warns: true })).err, /no consumer group "biling"/);
+        assert.match((await seek('billing', '--yes')).err, /Messages to skip: 1\./);
         assert.deepEqual((await c.queen.get(`/api/v1/consumer-groups?queue=${queue}`)).json.map(({ name }) => name), ['billing']);
     });
 

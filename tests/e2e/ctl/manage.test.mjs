@@ -27,11 +27,11 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         assert.match((await ctl(['configure', queue])).out, /\nleaseTime +300 +seconds\n[^]*\npaused +false/);
     });
 
-    it('configure and pause fail unless the queue has the values afterwards', async () => {
+    it('configure and pause fail unless the queue can have the values', async () => {
         const queue = unique();
         for (const bad of [['maxDelivery=2'], ['paused'], ['ttl=1', 'ttl=2']]) await ctl(['configure', queue, ...bad], { code: 2 });
         assert.match((await ctl(['configure', queue, 'rateLimit=fast'], { code: 1 })).err, /rateLimit/);
-        assert.match((await ctl(['configure', queue, 'leaseTime=0'], { code: 1 })).err, /leaseTime was not set to 0; it is 1/);
+        assert.match((await ctl(['configure', queue, 'leaseTime=0'], { code: 1 })).err, /leaseTime cannot be set to 0; it would be 1/);
         await ctl(['configure', queue, 'protected=true']);
         for (const args of [['configure', queue, 'maxDeliveries=2'], ['configure', queue, 'leaseTime=null'], ['pause', queue]]) {
             const refused = await ctl(args, { code: 1 });

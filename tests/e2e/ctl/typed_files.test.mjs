@@ -71,10 +71,9 @@ describe('a typed file', { concurrency: 3 }, () => {
         assert.doesNotMatch(await refusal(file('"task":"// a, }" "ttl":1')), /column \d+;/);
     });
 
-    it('apply says which number a duration is in the unit of its option', async () => {
-        for (const [option, value, advice] of [['retryDelay', '30s', 'milliseconds in digits alone: 30000'], ['leaseTime', '1h30m', 'seconds in digits alone: 5400'],
-            ['ttl', '1.5 days', ': 129600'], ['retryDelay', 'soon', 'such as 60000 for a minute'], ['ttl', '1M', 'such as 60 for a minute'], ['ttl', '5ms', 'such as 60 for a minute'],
-            ['ttl', '1s 1s', 'such as 60 for a minute'], ['maxSize', '1,000', 'messages in digits alone, such as 30']]) {
+    it('apply says how to write a number that it does not understand', async () => {
+        for (const [option, value, advice] of [['retryDelay', 'soon', 'milliseconds, or a duration such as 90s'], ['ttl', '1M', 'seconds, or a duration'],
+            ['ttl', '5ms', 'whole number of seconds'], ['retentionBytes', '5G', 'such as 5GB'], ['maxSize', '1,000', 'messages in digits alone, such as 30']]) {
             const text = await refusal(JSON.stringify({ queues: { q: { options: { [option]: value } } } }));
             assert.ok(new RegExp(`${advice}\\b`).test(text), text);
         }

@@ -1,6 +1,6 @@
-/* Durations and relative times on the command line. */
-#ifndef CTL_REMOTE_DURATION_H
-#define CTL_REMOTE_DURATION_H
+/* Durations and relative times, as people type them. */
+#ifndef WIRE_DURATION_H
+#define WIRE_DURATION_H
 
 #include "base/err.h"
 

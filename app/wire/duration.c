@@ -1,5 +1,5 @@
 /* The units of durations, and their parser. */
-#include "ctl/remote/duration.h"
+#include "wire/duration.h"
 
 #include <ctype.h>
 #include <stdlib.h>
