@@ -3,11 +3,12 @@ import { address } from '../core/address.js';
 import { get, path, postWithWarning } from '../core/api.js';
 import { count, groupPhrase } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
-import { ask, show, toast } from '../ui/dialog.js';
+import { ask, report } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { newQueueFields, optionFields } from '../ui/option_fields.js';
 import { refresh } from '../ui/panel.js';
 import { field, notice } from '../ui/parts.js';
+import { configureWithConsent } from './deletions.js';
 import { loadQueue, ownOptionsOf } from './queue.js';
 
 /** @returns {Promise<Api.Option[]>} */
@@ -16,13 +17,8 @@ const describeOptions = async () => (await get('resources/queue-options')).optio
 /** Only an admin changes a protected queue. @param {Api.Queue['options']} options */
 export const mayConfigure = (options) => (options.protected ? isAdmin() : mayWrite());
 
-/** A warning stays until the user has read it. @param {string} result @param {string | null} warning */
-function report(result, warning) {
-    if (warning) show(result, notice('warn', warning));
-    else toast(result);
-}
-
 /** Asks for a change of options. On a protected queue, confirming overrides the protection.
+ * The broker refuses the change if someone else has changed one of the same options meanwhile.
  * @param {string} queue
  * @param {Api.Queue['options']} stored
  * @param {object} question
@@ -31,8 +27,9 @@ function report(result, warning) {
  * @param {string} question.confirm
  * @param {() => Record<string, unknown>} question.changes
  * @param {string} question.result
- * @param {string} [question.group] whose options change, in place of the queue's */
-function askToConfigure(queue, stored, { title, body, confirm, changes, result, group }) {
+ * @param {string} [question.group] whose options change, in place of the queue's
+ * @param {Record<string, unknown>} [question.shown] the group's own options */
+function askToConfigure(queue, stored, { title, body, confirm, changes, result, group, shown = stored }) {
     const override = stored.protected === true;
     if (!mayConfigure(stored)) throw new Error('This queue is protected. Only an admin can change its options.');
     ask({
@@ -41,12 +38,13 @@ function askToConfigure(queue, stored, { title, body, confirm, changes, result, 
         confirm: override ? `Override and ${confirm.toLowerCase()}` : confirm,
         async run() {
             if (Object.keys(changes()).length === 0) return 'Nothing was changed.';
-            // configure would bring back a deleted queue, and answers 200 for a protected one that it left alone.
+            // configure answers 200 for a protected queue that it left alone.
             const current = await loadQueue(queue);
             if (current.options.protected && !override) throw new Error('The queue was protected meanwhile, and nothing was saved.');
-            const request = { options: changes(), ...(override && { override }) };
+            const options = changes(), expect = Object.fromEntries(Object.keys(options).map((name) => [name, shown[name] ?? null]));
+            const request = { options, expect, ...(override && { override }) };
             const { warning } = await (group === undefined
-                ? postWithWarning('configure', { queue, ...request })
+                ? configureWithConsent({ queue, ...request })
                 : postWithWarning(path`consumer-groups/${group}/queues/${queue}/configure`, request));
             return () => {
                 report(result, warning);
@@ -63,7 +61,7 @@ export async function createQueue() {
         body: [field('Name', 'queue', { required: true }), el('p', 'muted', 'An empty field takes the default.'), element],
         confirm: 'Create',
         async run({ queue }) {
-            const { warning } = await postWithWarning('configure', { queue, mode: 'create', options: changes() });
+            const { warning } = await configureWithConsent({ queue, mode: 'create', options: changes() });
             return () => {
                 addEventListener('hashchange', () => report(`Created ${queue}.`, warning), { once: true });
                 location.hash = address('queue', { queue, tab: 'options' });
@@ -81,7 +79,7 @@ export async function createQueue() {
 export async function editOptions(queue, part) {
     const [described, { options, totals }] = await Promise.all([describeOptions(), loadQueue(queue)]);
     const { element, changes } = optionFields(described, options, part);
-    const purpose = part?.purpose ?? 'An empty number restores the default. '
+    const purpose = part?.purpose ?? 'An empty number restores the default. Durations and sizes take units, such as 7d or 5GB. '
         + `Options that delete messages, such as retention, also apply to the ${count(totals.total, 'message')} already stored.`;
     askToConfigure(queue, options, {
         title: `${part?.title ?? 'Options'} of ${queue}`,
@@ -98,7 +96,8 @@ export async function editGroupOptions(queue, group, part) {
     const [described, stored] = await Promise.all([describeOptions(), loadQueue(queue)]);
     const inherited = described.filter(({ perGroup }) => perGroup)
         .map((option) => ({ ...option, default: stored.options[option.name] ?? option.default, inherits: true }));
-    const { element, changes } = optionFields(inherited, ownOptionsOf(stored, group) ?? {}, part);
+    const shown = ownOptionsOf(stored, group) ?? {};
+    const { element, changes } = optionFields(inherited, shown, part);
     askToConfigure(queue, stored.options, {
         title: `Options of ${groupPhrase(group)} in ${queue}`,
         body: [el('p', '', "A value applies only to this group. An empty field inherits the queue's value."), element],
@@ -106,6 +105,7 @@ export async function editGroupOptions(queue, group, part) {
         changes,
         result: 'Saved the options.',
         group,
+        shown,
     });
 }
 

@@ -1,9 +1,10 @@
 // Creates, changes, pauses, runs and deletes schedules.
-import { exists, getWithText, path, post, put, remove } from '../core/api.js';
-import { localTime } from '../core/format.js';
+import { ApiError, getWithText, path, post, putIf, remove } from '../core/api.js';
+import { localTime, typedNumber } from '../core/format.js';
 import { checkJson, jsonText, memberSource } from '../core/json.js';
-import { ask } from '../ui/dialog.js';
+import { ask, report } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
+import { refresh } from '../ui/panel.js';
 import { choice, field, formValues, textField } from '../ui/parts.js';
 
 /** @param {Partial<Api.Schedule>} schedule */
@@ -14,7 +15,7 @@ function timingFields({ cron, timezone, everySeconds }) {
     zone.querySelector('input')?.setAttribute('list', zones.id);
     const byCron = el('fieldset', 'pair',
         field('Minute, hour, day, month, weekday', 'cron', { value: cron ?? '', placeholder: '30 9 * * 1-5', required: true }), zone, zones);
-    const byInterval = el('fieldset', '', field('Seconds', 'everySeconds', { type: 'number', value: String(everySeconds ?? ''), required: true }));
+    const byInterval = el('fieldset', '', field('Seconds', 'everySeconds', { value: String(everySeconds ?? ''), placeholder: '90, 15m or 7d', required: true }));
 
     // A disabled field is neither required nor among the form's values.
     function showChosen() {
@@ -39,17 +40,22 @@ function scheduleFields(schedule) {
 }
 
 /** Payload and headers go as typed, so that their numbers are not rounded.
- * @param {string} route @param {Record<string, string>} values */
-async function save(route, { cron, timezone, everySeconds, partition, overlap, payload, headers }) {
-    const timing = cron ? { cron, timezone: timezone || undefined } : { everySeconds: Number(everySeconds) };
+ * @param {string} route @param {Record<string, string>} values
+ * @param {Record<string, string>} condition a header @param {string} conflict the error if it does not hold */
+async function save(route, { cron, timezone, everySeconds, partition, overlap, payload, headers }, condition, conflict) {
+    const timing = cron ? { cron, timezone: timezone || undefined } : { everySeconds: typedNumber(everySeconds) };
     const members = [
         JSON.stringify({ ...timing, partition: partition || undefined, overlap: overlap === 'skip' ? overlap : undefined }).slice(1, -1),
         `"payload":${checkJson('The payload', payload)}`,
         headers.trim() && `"headers":${checkJson('The text of the headers', headers)}`,
     ];
-    /** @type {Api.Schedule} */
-    const { paused, next } = await put(route, `{${members.filter(Boolean).join(',')}}`);
-    return `Saved the schedule. ${paused ? 'It stays paused' : `It fires next at ${localTime(next[0])}`}.`;
+    const { answer: { paused, next }, warning } = await putIf(route, `{${members.filter(Boolean).join(',')}}`, condition).catch((error) => {
+        throw error instanceof ApiError && error.status === 412 ? new Error(conflict) : error;
+    });
+    return () => {
+        report(`Saved the schedule. ${paused ? 'It stays paused' : `It fires next at ${localTime(next[0])}`}.`, warning);
+        refresh();
+    };
 }
 
 export function createSchedule(forQueue = '') {
@@ -60,28 +66,28 @@ export function createSchedule(forQueue = '') {
             scheduleFields({ payload: {} }),
         ],
         confirm: 'Create',
-        async run({ queue, key, ...values }) {
-            const route = path`schedules/${queue}/${key}`;
-            if (await exists(route)) throw new Error(`${queue} already has the schedule ${key}, which was not changed.`);
-            return save(route, values);
-        },
+        run: ({ queue, key, ...values }) => save(path`schedules/${queue}/${key}`, values,
+            { 'If-None-Match': '*' }, `${queue} already has the schedule ${key}, which was not changed.`),
     });
 }
 
 /** @param {Api.Schedule} schedule */
 export async function editSchedule({ queue, key }) {
     const route = path`schedules/${queue}/${key}`;
-    /** @type {{answer: Api.Schedule, text: string}} */
-    const { answer: stored, text } = await getWithText(route);
+    /** @type {{answer: Api.Schedule, text: string, headers: Headers}} */
+    const { answer: stored, text, headers } = await getWithText(route);
     if (stored.decryptionError) throw new Error(`This host cannot read the payload, so saving would lose it: ${stored.decryptionError}`);
     // The form indents JSON and drops a name's line breaks, so a field that the user left alone is sent as it is stored.
     const exact = { partition: stored.partition, payload: memberSource(text, 'payload'), headers: stored.headers ? memberSource(text, 'headers') : '' };
     const shown = formValues(el('form', '', scheduleFields(stored)));
+    // A proxy that compresses the answer marks the tag as weak.
+    const unchanged = { 'If-Match': headers.get('ETag')?.replace(/^W\//, '') ?? '*' };
     ask({
         title: `Schedule ${key} of ${queue}`,
         body: scheduleFields(stored),
         confirm: 'Save',
-        run: (values) => save(route, { ...values, ...Object.fromEntries(Object.entries(exact).filter(([name]) => values[name] === shown[name])) }),
+        run: (values) => save(route, { ...values, ...Object.fromEntries(Object.entries(exact).filter(([name]) => values[name] === shown[name])) },
+            unchanged, 'The schedule was changed or deleted meanwhile, so nothing was saved. Cancel, and open it again.'),
     });
 }
 

@@ -26,11 +26,12 @@ export function path(parts, ...names) {
 
 /** @param {string} method @param {string} target
  * @param {object | string} [content] a string is sent as it is
- * @param {AbortSignal} [stop] */
-async function exchange(method, target, content, stop) {
+ * @param {AbortSignal} [stop]
+ * @param {Record<string, string>} [conditions] further headers */
+async function exchange(method, target, content, stop, conditions = {}) {
     const body = typeof content === 'object' ? JSON.stringify(content) : content;
     const signal = AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(stop ? [stop] : [])]);
-    const headers = new Headers(body ? { 'Content-Type': 'application/json' } : {});
+    const headers = new Headers(body ? { 'Content-Type': 'application/json', ...conditions } : conditions);
     if (token.get()) headers.set('Authorization', `Bearer ${token.get()}`);
     if (chosenTenant.get()) headers.set('X-Queen-Tenant', chosenTenant.get());
     let response, text, answer;
@@ -46,7 +47,7 @@ async function exchange(method, target, content, stop) {
     if (!response.ok || answer.success === false) {
         throw new ApiError(response.status, [answer.error ?? `HTTP ${response.status}`, answer.detail ?? answer.message].filter(Boolean).join(': '), answer);
     }
-    return { answer, text, warning: response.headers.get('Queen-Warning') };
+    return { answer, text, headers: response.headers, warning: response.headers.get('Queen-Warning') };
 }
 
 /** Announces the broker's warning to the page. @param {Parameters<typeof exchange>} parameters */
@@ -69,9 +70,6 @@ export async function health() {
     return answer;
 }
 
-/** @param {string} target */
-export const exists = (target) => get(target).then(() => true, (error) => (error.status === 404 ? false : Promise.reject(error)));
-
 /** @param {string} target @param {Query} [query] */
 export const remove = (target, query = {}) => request('DELETE', target + queryText(query));
 
@@ -81,5 +79,6 @@ export const post = (target, body) => request('POST', target, body);
 /** For a caller that shows the warning itself. @param {string} target @param {object} body */
 export const postWithWarning = (target, body) => exchange('POST', target, body);
 
-/** @param {string} target @param {object | string} body */
-export const put = (target, body) => request('PUT', target, body);
+/** Fails with 412 unless the condition holds. The caller shows the warning.
+ * @param {string} target @param {string} body @param {Record<string, string>} condition If-Match or If-None-Match */
+export const putIf = (target, body, condition) => exchange('PUT', target, body, undefined, condition);

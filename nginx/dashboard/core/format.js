@@ -13,6 +13,14 @@ export function number(value) {
     return value.toLocaleString('en-US', { maximumFractionDigits: value < 100 ? 1 : 0 });
 }
 
+/** What to send for a number that the user has typed. Anything but digits goes as text, so the broker reads its unit or refuses it.
+ * An input of the type number would drop the letters of 5GB.
+ * @param {string} typed */
+export function typedNumber(typed) {
+    const text = typed.trim();
+    return /^-?\d{1,15}$/.test(text) ? Number(text) : text || null;
+}
+
 /** @param {number} amount @param {string} noun */
 export const count = (amount, noun) => `${number(amount)} ${noun}${amount === 1 ? '' : 's'}`;
 

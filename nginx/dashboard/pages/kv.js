@@ -1,28 +1,14 @@
 // Key/value namespaces, and the entries of one of them.
+import { deleteEntry, editEntry } from '../actions/entry.js';
 import { get, post } from '../core/api.js';
 import { number } from '../core/format.js';
 import { jsonText } from '../core/json.js';
 import { mayWrite } from '../core/session.js';
-import { action, ask } from '../ui/dialog.js';
+import { action } from '../ui/dialog.js';
 import { listing } from '../ui/listing.js';
-import { badge, field, heading, link, time } from '../ui/parts.js';
+import { badge, buttons, field, heading, link, time } from '../ui/parts.js';
 import { payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
-
-/** @param {string} namespace @param {Api.Entry} entry */
-function deleteEntry(namespace, { key, version }) {
-    ask({
-        title: 'Delete 1 entry?',
-        body: `This deletes ${key} from ${namespace}. It cannot be undone.`,
-        confirm: 'Delete',
-        danger: true,
-        async run() {
-            const { results: [{ applied }] } = await post('kv', { operations: [{ op: 'delete', ns: namespace, key, expect: version }] });
-            if (!applied) throw new Error('The entry has changed since it was listed. Refresh the page and check it again.');
-            return 'Deleted 1 entry.';
-        },
-    });
-}
 
 /** @param {Record<string, string>} query */
 export function kvPage(query) {
@@ -59,7 +45,9 @@ export function namespacePage({ namespace, prefix = '' }) {
                 ['Version', (row) => jsonText(row, 'version'), 'figure'],
                 ['Updated', (row) => time(row.updatedAt)],
                 ['Expires', (row) => (row.expired ? badge('expired') : time(row.expiresAt) ?? 'Never')],
-                ['', (row) => mayWrite() && !row.expired && action('Delete', () => deleteEntry(namespace, row), 'danger'), 'actions'],
+                ['', (row) => mayWrite() && !row.expired && buttons(
+                    action('Edit', () => editEntry(namespace, row.key)),
+                    action('Delete', () => deleteEntry(namespace, row), 'danger')), 'actions'],
             ]),
             nothing: 'No entries found.',
         }),

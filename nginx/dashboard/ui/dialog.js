@@ -44,6 +44,12 @@ export function show(title, content) {
     const dialog = open(title, content, buttons(button('Close', () => dialog.close())));
 }
 
+/** Reports a result. A warning stays until the user has read it. @param {string} result @param {string | null} warning */
+export function report(result, warning) {
+    if (warning) show(result, notice('warn', warning));
+    else toast(result);
+}
+
 /** The dialog stays open with the user's input if `run` fails. Cancel precedes the confirming button,
  * so it has the focus in a dialog without fields.
  * @param {object} options
@@ -85,4 +91,5 @@ export function ask({ title, body, confirm, dismiss = 'Cancel', danger, run }) {
             submit.disabled = false;
         }
     };
+    return dialog;
 }

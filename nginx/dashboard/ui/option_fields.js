@@ -1,5 +1,5 @@
 // The fields of a queue's options, made from the broker's description of each.
-import { number } from '../core/format.js';
+import { number, typedNumber } from '../core/format.js';
 import { el } from './dom.js';
 import { button } from './parts.js';
 
@@ -7,12 +7,10 @@ import { button } from './parts.js';
  * @typedef {{element: HTMLElement, read: () => unknown}} Control */
 
 /** @param {string} label @param {unknown} value */
-function numberInput(label, value, placeholder = '') {
-    return el('input', { type: 'number', ariaLabel: label, value: String(value ?? ''), placeholder, autocomplete: 'off' });
-}
+const numberInput = (label, value, placeholder = '') => textInput(label, String(value ?? ''), placeholder).input;
 
 /** @param {HTMLInputElement} input */
-const numberIn = (input) => (input.value === '' ? null : input.valueAsNumber);
+const numberIn = (input) => typedNumber(input.value);
 
 /** @param {Api.Option} option @param {unknown} value @returns {Control} */
 function integerControl(option, value) {
@@ -85,7 +83,7 @@ function rateControl({ name, default: usual, inherits }, value) {
     fields.inert = unlimited.checked;
     function read() {
         if (unlimited.checked) return false;
-        return messages.value || seconds.value ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null;
+        return messages.value.trim() || seconds.value.trim() ? { messages: numberIn(messages), perSeconds: numberIn(seconds) } : null;
     }
     return { element: inherits ? el('div', 'stack', fields, el('label', 'control', unlimited, 'No limit')) : fields, read };
 }

@@ -45,7 +45,10 @@ export class Dashboard {
         page.on('pageerror', (error) => this.faults.push(error.stack));
         page.on('console', (message) => /Content.Security.Policy|Trusted/.test(message.text()) && this.faults.push(message.text()));
         page.on('request', (request) => request.url().startsWith(url) || this.faults.push(request.url()));
-        page.on('response', (response) => response.headers()['queen-warning'] && this.faults.push(response.headers()['queen-warning']));
+        page.on('response', (response) => {
+            const warning = response.headers()['queen-warning'];
+            if (warning && !response.url().endsWith('configure?dryRun=true')) this.faults.push(warning); // the real call repeats it
+        });
     }
 
     assertClean() {
