@@ -219,10 +219,9 @@ static const struct command commands[] = {
      "QUEUE [OPTION=VALUE...] [--group GROUP] [--override] [--dry-run] [--yes]",
      "Show or set the options of a queue, or of a group.\n"
      "For example: maxDeliveries=2 leaseTime=5m rateLimit=100/m retentionBytes=5GB.\n"
-     "It sets all or none, and asks before they delete messages.\n"
      "To copy from other queues: from=orders,refunds where='data.total >= 1000'.\n"
      "The value null restores the default, or for a group the queue's value.\n"
-     "--override changes a protected queue.",
+     "It asks before it deletes messages. --override changes a protected queue.",
      remote_command},
     {TASK_QUEUES, "export", "[QUEUE...]",
      "Print queues' options and schedules as JSON.\n"

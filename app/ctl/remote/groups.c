@@ -61,7 +61,8 @@ static bool seek_check_target(struct client *client, const struct options *optio
 
 bool command_seek(struct client *client, const struct options *options)
 {
-    if (!seek_check_target(client, options) || !seek_call(client, options, true))
+    if (!seek_check_target(client, options) || !client_require_queue(client, options->queue) ||
+        !seek_call(client, options, true))
         return false;
     struct json_value plan = client->answer;
     terminal_note("Messages to skip: %lld. To deliver again: %lld. Leases to end: %lld.",

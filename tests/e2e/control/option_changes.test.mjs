@@ -102,7 +102,7 @@ describe('a change of options', { concurrency: 3 }, () => {
         const queue = unique(), expect = { leaseTime: 300, maxConcurrency: null };
         assertError(await configure(queue, { leaseTime: 9 }, { expect }), 409, /does not exist/);
         await c.queen.configure(queue);
-        for (const _repeat of [1, 2]) assert.equal((await configure(queue, { leaseTime: 9 }, { expect })).status, 200);
+        for (let sent = 0; sent < 2; sent++) assert.equal((await configure(queue, { leaseTime: 9 }, { expect })).status, 200);
         assertError(await configure(queue, { leaseTime: 10 }, { expect }), 409, /leaseTime has changed meanwhile, and is now 9/);
         assert.equal((await configureGroup(queue, { retryLimit: 1 }, { expect: { retryLimit: null } })).status, 200);
         assertError(await configureGroup(queue, { retryLimit: 2 }, { expect: { retryLimit: null } }), 409, /retryLimit has changed/);

@@ -50,7 +50,7 @@ describe("queenctl and a group's options", { concurrency: 4 }, () => {
         const input = (await ctl(['export', queue])).out.replace('90', '91');
         assert.equal(
             (await ctl(['apply', '-'], { input })).out,
-            `~ ${queue}: group eu.billing {"leaseTime":90} -> {"leaseTime":91}\n`,
+            `~ ${queue}: group eu.billing: leaseTime 90 -> 91\n`,
         );
         const { err } = await ctl(['unsubscribe', queue, '-g', 'eu.billing', '--yes']);
         assert.match(err, /own options are deleted: {"leaseTime":91}/);

@@ -32,7 +32,7 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         for (const bad of [['maxDelivery=2'], ['paused'], ['ttl=1', 'ttl=2']]) await ctl(['configure', queue, ...bad], { code: 2 });
         assert.match((await ctl(['configure', queue, 'rateLimit=fast'], { code: 1 })).err, /rateLimit/);
         assert.match((await ctl(['configure', queue, 'leaseTime=0'], { code: 1 })).err, /leaseTime cannot be set to 0; it would be 1/);
-        await ctl(['configure', queue, 'protected=true']);
+        await ctl(['configure', queue, 'leaseTime=9', 'protected=true']);
         for (const args of [['configure', queue, 'maxDeliveries=2'], ['configure', queue, 'leaseTime=null'], ['pause', queue]]) {
             const refused = await ctl(args, { code: 1 });
             assert.match(refused.out + refused.err, /^queenctl: [^]*protected and was not changed; an admin can add --override\n$/);

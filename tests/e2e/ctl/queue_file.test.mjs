@@ -75,7 +75,7 @@ describe('a queue file', { concurrency: 6 }, () => {
         const u = user(), good = JSON.stringify(YEARLY);
         for (const [fault, message] of Object.entries({
             '{"options":{"lease_time":1}}': /queue "z": options: "lease_time" is unknown; did you mean leaseTime/,
-            '{"options":{"leaseTime":"5m"}}': /queue "z": options: leaseTime must be a number.*seconds/,
+            '{"options":{"leaseTime":"5M"}}': /queue "z": options: leaseTime must be a number.*seconds/,
             '{"options":{"retryLimit":-1}}': /queue "z": options: retryLimit must be from 0/,
             '{"options":{"ttl":1,"ttl":2}}': /queue "z": options: ttl is given twice/,
             '{"options":{"paused":false}}': /queue "z": options: paused/,
