@@ -282,13 +282,13 @@ tags:
 
       | Action | `skipped` | `redelivered` | To know beforehand |
       |---|---|---|---|
-      | Seek | Messages that it passes | Settled messages that it goes back over | `dryRun` |
+      | Seek | Messages that it passes | Settled messages that it goes back over, and leased ones that stay pending | `dryRun` |
       | Removal of a group | `skippedIfRemoved` | `redeliveredIfRemoved` | `why` |
       | Clear | Messages that were still pending | 0 | `pending` of the queue or partition |
       | Dead letter by request | 1 | The rest of a lease that it ended | `batchSize` in `why`, minus 1 |
       | End of a lease | 0 | Its unsettled messages | `dryRun` |
 
-      A seek and a removal also end leases, whose messages are not counted as redelivered. The replay of one dead letter lists the `otherGroups` that receive it too, if there are any.
+      A seek and a removal also end leases. The replay of one dead letter lists the `otherGroups` that receive it too, if there are any.
 
       With `"dryRun":true` in its body, a seek changes nothing. It answers how many messages would be `skipped` and `redelivered`, how many `leases` would end,
       and how many `newCursors` it would create.
@@ -1625,7 +1625,7 @@ paths:
         One cause, such as a stopped group, can fill a whole page. With `byCause=true`, `limit` and `offset` apply to each cause, and `causes` counts the entries of each.
         A `cause` is a state, or a variant with its own explanation, such as `waiting/idle`.
 
-        `head` has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
+        If a later message of the batch is the one that fails, `failing` has it, in the form of `head`. Each has only `offset` and `createdAt` if its segment is unreadable or the answer is already very large.
 
         `lastError` has the `error` of the last nack that gave one, or a note on a duplicate step, its time `at`, and the `offset` of the nacked message. The text is cut to 500 characters, and is
         not encrypted. It is null again once that message is settled, or after a seek. Until then, the message's detail lists it in `lastErrors`.
@@ -1826,6 +1826,7 @@ paths:
                             error: {type: string}
                             at: {type: string, format: date-time}
                             offset: {type: integer}
+                        failing: {type: object, description: 'The nacked message, if it lies behind the head. It has the fields of head.'}
                         head:
                           type: [object, 'null']
                           properties:
@@ -2468,7 +2469,7 @@ paths:
                     queue_name: {type: string}
                     partition_name: {type: string}
                     partition_id: {type: string}
-                    worker_id: {type: [string, 'null']}
+                    worker_id: {type: [string, 'null'], description: The lease id. It is null for a caller who may not ack.}
                     offset_lag: {type: integer}
                     time_lag_seconds: {type: integer}
                     lag_hours: {type: number}
@@ -2510,7 +2511,7 @@ paths:
                         type: object
                         properties:
                           partition: {type: string}
-                          workerId: {type: [string, 'null']}
+                          workerId: {type: [string, 'null'], description: The lease id. It is null for a caller who may not ack.}
                           lastConsumedAt: {$ref: '#/components/schemas/LastConsumedAt'}
                           totalConsumed: {type: integer}
                           offsetLag: {type: integer}
@@ -3081,7 +3082,7 @@ paths:
       tags: [Messages and dead letters]
       x-access: read
       parameters:
-        - {name: transactionId, in: query, description: The exact id., schema: {type: string, maxLength: 1024}}
+        - {name: transactionId, in: query, description: 'A transaction id or a message id, with or without white space around it.', schema: {type: string, maxLength: 1024}}
         - {name: header, in: query, description: 'NAME, or NAME:VALUE.', schema: {type: string, maxLength: 1024}}
         - {name: text, in: query, description: 'Part of the payload, in any letter case and with any white space around JSON punctuation.', schema: {type: string, maxLength: 1024}}
         - $ref: '#/components/parameters/queue'
@@ -3309,9 +3310,10 @@ paths:
   /api/v1/messages/{partitionId}/{transactionId}/dlq:
     post:
       operationId: deadLetterMessage
-      summary: Dead-letter the next message of a group
+      summary: Dead-letter the next or the failing message of a group
       description: |
         This takes the next unleased message of the body's `consumerGroup`, or any of its unfinished jobs and retries that is not running. Without a group, it is refused on a queue that only named groups consume.
+        It also takes the message that `why` gives as `failing`. The group still receives those before it, in order, and counts it as pending until it gets there.
         With `"endLease":true`, which needs the admin role, it ends a live lease and dead-letters the message in one transaction. A refused request ends no lease.
       tags: [Messages and dead letters]
       x-access: read-write
@@ -3328,7 +3330,7 @@ paths:
               type: object
               properties:
                 consumerGroup: {$ref: '#/components/schemas/Name'}
-                error: {type: string}
+                error: {type: string, description: The default is the consumer's last error for this message.}
                 endLease: {type: boolean, description: Ends a live lease first. It needs the admin role.}
       responses:
         '200':

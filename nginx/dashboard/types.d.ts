@@ -53,7 +53,7 @@ declare namespace Api {
         awaitsFirstPop?: boolean; options: GroupOptions; ownOptions?: GroupOptions; notSubscribed?: boolean;
     }
     interface GroupPartition {
-        partition: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
+        partition: string; partitionId: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;
         lastConsumedAt: string | null; lease: { holder: string | null; messages: number; acquiredAt: string; expiresAt: string } | null;
         logStartOffset: number; state: string | null; failing: boolean; deliveredSingly: boolean; attempts: number; lastError: Cursor['lastError'];
     }
@@ -75,7 +75,7 @@ declare namespace Api {
         cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         holder: string | null; leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
-        head: { offset: number; transactionId: string | null; data: unknown } | null; reader?: string;
+        head: { offset: number; transactionId: string | null; data: unknown } | null; failing?: Cursor['head']; reader?: string;
     }
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null; status: string;

@@ -24,6 +24,8 @@ static bool seek_call(struct client *client, const struct options *options, bool
                     partition);
     else
         client_path(client, "consumer-groups/:/queues/:/seek", group, options->queue);
+    if (!dry_run)
+        client_parameter(client, "counts", "true");
     client_allow_repeat(client, dry_run);
     return client_call(client, "POST", body);
 }
@@ -75,7 +77,9 @@ bool command_seek(struct client *client, const struct options *options)
     if (options->value[OPT_JSON])
         answer_print(client->answer);
     else if (!dry_run)
-        terminal_print("Cursors moved: %lld.", answer_int(plan, "partitions"));
+        terminal_print("Cursors moved: %lld. Messages skipped: %lld. Delivered again: %lld.",
+                       answer_int(plan, "partitions"), answer_int(client->answer, "skipped"),
+                       answer_int(client->answer, "redelivered"));
     return true;
 }
 

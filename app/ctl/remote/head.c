@@ -6,34 +6,36 @@
 
 static bool add_call(struct client *client, const struct options *options, struct json_value cursor)
 {
+    struct json_value message = why_cursor_culprit(cursor);
     struct json_object *body = json_tree_new();
     json_tree_add_text(body, "consumerGroup", options->value[OPT_GROUP]);
     json_tree_add_text(body, "error", options->value[OPT_REASON]);
     if (options->value[OPT_END_LEASE])
         json_tree_add_bool(body, "endLease", true);
     client_path(client, "messages/:/:/dlq", answer_text(&client->arena, cursor, "partitionId"),
-                answer_text(&client->arena, cursor, "head.transactionId"));
+                answer_text(&client->arena, message, "transactionId"));
     client_parameter(client, "offset",
-                     answer_format(&client->arena, "%lld", answer_int(cursor, "head.offset")));
+                     answer_format(&client->arena, "%lld", answer_int(message, "offset")));
     return client_call(client, "POST", body);
 }
 
-/* Says what dead-lettering the head will do. */
+/* Says what dead-lettering the message will do. */
 static void add_announce(struct arena *arena, const struct options *options,
                          struct json_value cursor)
 {
+    struct json_value message = why_cursor_culprit(cursor);
     bool leased = answer_has(cursor, "leasedUntil"), ends_lease = options->value[OPT_END_LEASE];
     terminal_note("Message to dead-letter for %s: offset %lld, transaction %s.",
                   default_group_as("the default group", options->value[OPT_GROUP]),
-                  answer_int(cursor, "head.offset"),
-                  answer_text(arena, cursor, "head.transactionId"));
+                  answer_int(message, "offset"), answer_text(arena, message, "transactionId"));
     long long batch = leased && ends_lease ? answer_int(cursor, "batchSize") : 0;
     terminal_note("Messages to skip: 1. To deliver again: %lld. Leases to end: %d.",
                   batch > 0 ? batch - 1 : 0, leased && ends_lease);
     const char *doubt = why_cursor_doubt(arena, cursor);
     /* The group may have moved on since why suggested the command. */
     if (doubt == NULL && answer_int(cursor, "attempts") <= leased &&
-        answer_int(cursor, "expiries") == 0 && !answer_has(cursor, "lastError"))
+        answer_int(cursor, "expiries") == 0 && !answer_has(cursor, "lastError") &&
+        !answer_has(cursor, "failing"))
         doubt = "it has not failed yet";
     if (doubt != NULL)
         terminal_note("This may be the wrong message: %s.", doubt);
@@ -50,7 +52,7 @@ bool command_dlq_add(struct client *client, const struct options *options)
     if (!client_call(client, "GET", NULL))
         return false;
     struct json_value cursor = answer_first(client->answer, "partitions");
-    if (!answer_has(cursor, "head.transactionId"))
+    if (!answer_has(why_cursor_culprit(cursor), "transactionId"))
         return client_not_found(client, "the group's next message in partition", partition);
     add_announce(&client->arena, options, cursor);
     bool dry_run = options->value[OPT_DRY_RUN];

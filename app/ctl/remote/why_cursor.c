@@ -14,6 +14,11 @@ static bool cursor_is(struct arena *arena, struct json_value cursor, const char 
     return strcmp(answer_text(arena, cursor, "state"), state) == 0;
 }
 
+struct json_value why_cursor_culprit(struct json_value cursor)
+{
+    return answer_get(cursor, answer_has(cursor, "failing") ? "failing" : "head");
+}
+
 const char *why_cursor_doubt(struct arena *arena, struct json_value cursor)
 {
     if (answer_has(cursor, "suspects")) {
@@ -27,9 +32,6 @@ const char *why_cursor_doubt(struct arena *arena, struct json_value cursor)
     }
     if (answer_is_true(cursor, "slowConsumer"))
         return "its consumer is only slower than the lease";
-    if (answer_int(cursor, "lastError.offset") > answer_int(cursor, "head.offset"))
-        return answer_format(arena, "the message that failed last is at offset %lld",
-                             answer_int(cursor, "lastError.offset"));
     bool expired = answer_int(cursor, "expiries") > 0 || cursor_is(arena, cursor, "lease_expired");
     if (expired && !answer_has(cursor, "lastError") && answer_int(cursor, "batchSize") != 1)
         return "any message of the expired batch may have stopped the consumer";
@@ -101,8 +103,8 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
     bool loops = answer_has(cursor, "suspects"), leased = answer_has(cursor, "leasedUntil");
     bool slow = answer_is_true(cursor, "slowConsumer");
     /* A partition's name does not tell dlq add which of its retries is meant. */
-    bool head_fails = answer_int(cursor, "attempts") > 0 && strcmp(kind, "retry") != 0 &&
-                      why_cursor_doubt(arena, cursor) == NULL;
+    bool one_fails = answer_int(cursor, "attempts") > 0 && strcmp(kind, "retry") != 0 &&
+                     why_cursor_doubt(arena, cursor) == NULL;
     struct json_value own = cursor_own_options(arena, why, group);
     bool has_own_limit = answer_has(own, "maxDeliveries");
     if (loops && answer_int(has_own_limit ? own : why, "maxDeliveries") == 0)
@@ -113,7 +115,7 @@ static void cursor_print_commands(struct arena *arena, const struct options *opt
     else
         cursor_suggest_own(arena, options, cursor, own);
     /* In a loop, the consumer may have leased the head again before the command runs. */
-    if (head_fails && (loops || !leased))
+    if (one_fails && (loops || !leased))
         suggest(options, "  skip it: ",
                 (struct suggestion){.command = loops ? "dlq add --end-lease" : "dlq add",
                                     .group = group,
@@ -131,10 +133,16 @@ static const char *cursor_owner(struct arena *arena, struct json_value cursor)
     return default_group_or_named(arena, answer_text(arena, cursor, "consumerGroup"));
 }
 
+static void cursor_print_message(struct arena *arena, const char *label, struct json_value message)
+{
+    terminal_print("  %-9s offset %lld, transaction %s", label, answer_int(message, "offset"),
+                   answer_text(arena, message, "transactionId"));
+    message_print_content(arena, message, "data");
+}
+
 void why_cursor_print(struct arena *arena, const struct options *options, struct json_value why,
                       struct json_value cursor)
 {
-    struct json_value head = answer_get(cursor, "head");
     bool is_reader = answer_has(cursor, "reader");
     const char *doubt = is_reader ? NULL : why_cursor_doubt(arena, cursor);
     (void)putchar('\n');
@@ -142,9 +150,9 @@ void why_cursor_print(struct arena *arena, const struct options *options, struct
                    cursor_owner(arena, cursor), answer_text(arena, cursor, "state"));
     terminal_print("  %s", answer_text(arena, cursor, "explanation"));
     cursor_print_facts(arena, cursor);
-    terminal_print("  head:     offset %lld, transaction %s", answer_int(head, "offset"),
-                   answer_text(arena, head, "transactionId"));
-    message_print_content(arena, head, "data");
+    cursor_print_message(arena, "head:", answer_get(cursor, "head"));
+    if (answer_has(cursor, "failing"))
+        cursor_print_message(arena, "failing:", answer_get(cursor, "failing"));
     if (doubt != NULL && !answer_is_true(cursor, "slowConsumer"))
         terminal_print("  suspect:  %s", doubt);
     terminal_print("  remedy:   %s", answer_text(arena, cursor, "remedy"));

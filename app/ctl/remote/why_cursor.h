@@ -9,7 +9,10 @@
 void why_cursor_print(struct arena *arena, const struct options *options, struct json_value why,
                       struct json_value cursor);
 
-/* Why the head may not be the message that fails, or NULL. */
+/* The message that a nack has named, or else the head. */
+struct json_value why_cursor_culprit(struct json_value cursor);
+
+/* Why that may not be the message that fails, or NULL. */
 const char *why_cursor_doubt(struct arena *arena, struct json_value cursor);
 
 #endif

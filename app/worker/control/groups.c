@@ -7,6 +7,7 @@
 #include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
+#include "worker/access/gate.h"
 #include "worker/call/cursor_move.h"
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
@@ -17,11 +18,12 @@ PG_STATEMENT(list_statement, "groups_list",
              "select queen.groups_list_v2($1, $2, $3, $4, $5, $6, $7 <> 0)", PG_TEXT, PG_TEXT,
              PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
-PG_STATEMENT(lagging_statement, "groups_lagging", "select queen.groups_lagging_v1($1, $2, $3)",
-             PG_INT4, PG_INT4, PG_INT4);
+PG_STATEMENT(lagging_statement, "groups_lagging",
+             "select queen.groups_lagging_v1($1, $2, $3, $4 <> 0)", PG_INT4, PG_INT4, PG_INT4,
+             PG_INT4);
 
-PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1, $2, $3)", PG_TEXT,
-             PG_INT4, PG_INT4);
+PG_STATEMENT(detail_statement, "group_detail", "select queen.group_detail_v1($1, $2, $3, $4 <> 0)",
+             PG_TEXT, PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(subscription_statement, "group_subscription",
              "select answer, (answer::json ->> 'rowsUpdated')::bigint, queen.group_is_placed_v1($1)"
@@ -75,6 +77,12 @@ void groups_handle_list(const struct route_call *c)
         report_start(report);
 }
 
+/* A lease's id is the credential for its acks, so only a caller who may ack sees it. */
+static bool may_see_lease_ids(const struct route_call *c)
+{
+    return gate_allows(c->w->gate, c->r, ACCESS_READ_WRITE);
+}
+
 void groups_handle_lagging(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &lagging_statement);
@@ -87,6 +95,7 @@ void groups_handle_lagging(const struct route_call *c)
         return;
     }
     report->call.number[0] = input_clamp("minLagSeconds", seconds, 0, INT32_MAX);
+    report->call.number[3] = may_see_lease_ids(c);
     if (report_page(report, REPORT_ROWS, REPORT_ROWS, 1))
         report_start(report);
 }
@@ -94,6 +103,7 @@ void groups_handle_lagging(const struct route_call *c)
 void group_handle_detail(const struct route_call *c)
 {
     struct report *report = report_new(c->w, c->r, &detail_statement);
+    report->call.number[2] = may_see_lease_ids(c);
     if (report_name(report, GROUP, "consumerGroup", c->names[0]) &&
         report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
         report_start(report);

@@ -1,4 +1,5 @@
-/* The diagnosis of a queue. SQL describes the cursors; this file adds their head messages. */
+/* The diagnosis of a queue. SQL describes the cursors; this file adds their head messages,
+ * and those that fail behind the head. */
 #include "worker/control/why.h"
 
 #include "wire/json_write.h"
@@ -13,14 +14,14 @@ enum {
 };
 
 #define WHY_SQL(has_key)                                                                           \
-    "select entry, head, created_at, base_offset, blob"                                            \
+    "select entry, head, created_at, base_offset, blob, is_failing"                                \
     " from queen.why_queue_v1($1, $2, $3, $4, $5, $6 <> 0, $7 <> 0, $8, " has_key ")"
 #define WHY_TYPES PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_TEXT
 
 PG_STATEMENT(keyed_statement, "why_queue", WHY_SQL("true"), WHY_TYPES);
 PG_STATEMENT(keyless_statement, "why_queue_keyless", WHY_SQL("false"), WHY_TYPES);
 
-enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB };
+enum { WHY_ENTRY, WHY_HEAD, WHY_CREATED, WHY_BASE, WHY_BLOB, WHY_IS_FAILING };
 
 /* Writes the row's JSON object without its closing brace. */
 static void why_open_entry(const PGresult *r, int row, struct buf *body)
@@ -29,12 +30,13 @@ static void why_open_entry(const PGresult *r, int row, struct buf *body)
     buf_put(body, entry.p, entry.n - 1);
 }
 
-static void why_write_head(struct worker *w, const PGresult *r, int row, struct buf *body)
+static void why_write_message(struct worker *w, const PGresult *r, int row, const char *name,
+                              struct buf *body)
 {
     int64_t offset = pg_get_int8(r, row, WHY_HEAD);
     struct frame frame;
     struct err err;
-    buf_printf(body, ",\"head\":{\"offset\":%lld", (long long)offset);
+    buf_printf(body, ",\"%s\":{\"offset\":%lld", name, (long long)offset);
     listing_write_time(body, "createdAt", r, row, WHY_CREATED);
     if (body->n < WHY_MAX_BYTES && !pg_is_null(r, row, WHY_BLOB) &&
         segment_read_frame(w->unpacker, pg_get_bytes(r, row, WHY_BLOB),
@@ -63,7 +65,9 @@ static int why_render(struct admin_call *call, const PGresult *r, struct buf *bo
         if (row > 1)
             buf_putc(body, ',');
         why_open_entry(r, row, body);
-        why_write_head(call->w, r, row, body);
+        why_write_message(call->w, r, row, "head", body);
+        if (row + 1 < PQntuples(r) && pg_get_bool(r, row + 1, WHY_IS_FAILING))
+            why_write_message(call->w, r, ++row, "failing", body);
         buf_putc(body, '}');
     }
     BUF_PUT_LITERAL(body, "]}");

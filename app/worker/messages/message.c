@@ -1,7 +1,8 @@
 /* One message by its address, partition id and transaction id: detail, deletion of its dead
  * letters, dead-lettering by request. The address is looked for at the groups' cursors, then by
  * hash, and last in the newest segments whose hashes are purged. A job's id gives its offset, and
- * the parameter offset may give another message's. */
+ * the parameter offset may give another message's. A dead letter stands for a message that the log
+ * does not have. */
 #include "worker/messages/messages.h"
 
 #include "auth/roles.h"
@@ -31,9 +32,9 @@ PG_STATEMENT(
     detail_statement, "message_detail",
     "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
     " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
-    " error, retry_count, config, consumer_groups, last_errors, facts"
-    " from queen.message_detail_v1($1, $2, $3)",
-    PG_UUID, PG_BYTEA, PG_INT8);
+    " error, retry_count, config, consumer_groups, last_errors, facts, is_letter,"
+    " letter_message_id from queen.message_detail_v1($1, $2, $3, $4)",
+    PG_UUID, PG_BYTEA, PG_INT8, PG_BYTEA);
 
 PG_STATEMENT(heads_statement, "message_heads",
              "select base_offset, blob, first from queen.message_heads_v1($1, $2, $3, $4)", PG_UUID,
@@ -52,10 +53,11 @@ PG_STATEMENT(delete_statement, "message_delete",
 enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
-             "select refusal, redelivered from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
+             "select refusal, redelivered, reason"
+             " from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
              " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2, $10, $11)",
              DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL, PG_TEXT);
-enum { FILING_REFUSAL, FILING_REDELIVERED };
+enum { FILING_REFUSAL, FILING_REDELIVERED, FILING_REASON };
 
 enum {
     DETAIL_PARTITION,
@@ -79,6 +81,8 @@ enum {
     DETAIL_CONSUMERS,
     DETAIL_LAST_ERRORS,
     DETAIL_FACTS,
+    DETAIL_IS_LETTER,
+    DETAIL_LETTER_MESSAGE_ID,
 };
 
 struct message_call {
@@ -145,6 +149,10 @@ static void detail_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     else
         pg_param_int8(params, call->offset);
+    if (call->dead_letter)
+        pg_param_null(params);
+    else
+        pg_param_bytea(params, call->transaction_id);
 }
 
 static void detail_write(struct buf *body, const struct message_call *call, const PGresult *r,
@@ -164,7 +172,7 @@ static void detail_write(struct buf *body, const struct message_call *call, cons
         .consumed_by = pg_get_int4(r, 0, DETAIL_CONSUMED),
         .total_groups = pg_get_int4(r, 0, DETAIL_GROUPS),
         .leased = !pg_is_null(r, 0, DETAIL_LEASE),
-        .frame = frame,
+        .frame = pg_is_null(r, 0, DETAIL_BLOB) ? NULL : frame,
         .facts = pg_get_bytes(r, 0, DETAIL_FACTS),
     };
     if (m.leased)
@@ -202,7 +210,7 @@ static void dead_letter_build(struct pg_job *job, struct pg_params *params)
 
 static int dead_letter_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
-    const struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
+    struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
     bool filed = pg_is_null(r, 0, FILING_REFUSAL);
     bool lease_ended = !pg_is_null(r, 0, FILING_REDELIVERED);
     buf_printf(body, "{\"success\":%s,", filed ? "true" : "false");
@@ -212,6 +220,7 @@ static int dead_letter_render(struct admin_call *admin, const PGresult *r, struc
             audit_field(admin->audit, "lease_ended", SLICE_LITERAL("true"));
         audit_done(admin->audit, 1);
         wake_send(admin->w, 0, 0, table_hash(call->letter.group, (struct slice){0}));
+        call->letter.reason = pg_get_bytes_or_empty(r, 0, FILING_REASON);
         dead_letter_filed(&call->letter, 1, admin->w, admin->r);
         BUF_PUT_LITERAL(body, ",\"dlqId\":");
         json_write_uuid(body, &call->letter_id);
@@ -257,6 +266,15 @@ static int message_find_by_id(struct message_call *call)
     return 0;
 }
 
+static struct frame detail_letter_frame(const struct message_call *call, const PGresult *r)
+{
+    struct frame frame = {.transaction_id = call->transaction_id,
+                          .payload = pg_get_bytes_or_empty(r, 0, DETAIL_BLOB)};
+    if (!pg_is_null(r, 0, DETAIL_LETTER_MESSAGE_ID))
+        frame.message_id = pg_get_uuid(r, 0, DETAIL_LETTER_MESSAGE_ID);
+    return frame;
+}
+
 static int detail_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     struct message_call *call = TABLE_OWNER(admin, struct message_call, admin);
@@ -275,7 +293,10 @@ static int detail_render(struct admin_call *admin, const PGresult *r, struct buf
         return 0;
     }
     int64_t index = pg_get_int8(r, 0, DETAIL_OFFSET) - pg_get_int8(r, 0, DETAIL_BASE);
-    if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, DETAIL_BLOB), index, &frame, &err)) {
+    if (pg_get_bool(r, 0, DETAIL_IS_LETTER)) {
+        frame = detail_letter_frame(call, r);
+    } else if (!segment_read_frame(w->unpacker, pg_get_bytes(r, 0, DETAIL_BLOB), index, &frame,
+                                   &err)) {
         observe_damage(w,
                        (struct observed_segment){&call->partition_id,
                                                  .offset = pg_get_int8(r, 0, DETAIL_BASE)},
@@ -472,7 +493,7 @@ static bool dead_letter_body(struct request *r, struct slice *reason, struct sli
     const struct json_field fields[] = {
         {"error", &error}, {"consumerGroup", &name}, {"endLease", &end}};
     *group = SLICE_LITERAL(QUEUE_MODE_GROUP);
-    *reason = SLICE_LITERAL("Moved to the dead-letter queue by request");
+    *reason = SLICE_LITERAL(""); /* SQL then chooses it */
     if (!json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) ||
         !json_field_string(error, "error", request_arena(r), reason, err) ||
         !json_field_bool(end, "endLease", end_lease, err) ||

@@ -136,7 +136,7 @@ static void search_bind(const struct search_call *call, const struct search_plac
 
 static void search_bind_hash_and_bytes(const struct search_scan *scan, struct pg_params *params)
 {
-    if (scan->criteria.transaction_id.n > 0) {
+    if (search_criteria_have_hash(&scan->criteria)) {
         struct txn_hash hash = txn_hash_of(scan->criteria.transaction_id);
         pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
     } else {

@@ -31,8 +31,22 @@ bool search_criteria_read(struct slice query, struct arena *arena, struct search
         return err_set(err, "transactionId, header or text is required");
     if (out->header.n > 0 && out->header.p[0] == ':')
         return err_set(err, "header must be NAME or NAME:VALUE, and its name is empty");
+    /* The broker's ids have version 7, so a search for any other UUID keeps its hash. */
+    out->has_message_id = uuid_read(slice_trim(out->transaction_id), &out->message_id) &&
+                          out->message_id.bytes[6] >> 4 == 7;
     out->text = text.n > 0 ? search_text_new(arena, text) : NULL;
     return true;
+}
+
+bool search_criteria_have_hash(const struct search_criteria *criteria)
+{
+    struct slice wanted = criteria->transaction_id;
+    return wanted.n > 0 && slice_trim(wanted).n == wanted.n && !criteria->has_message_id;
+}
+
+static bool transaction_id_matches(struct slice wanted, struct slice id)
+{
+    return slice_equal(wanted, id) || (id.n > 0 && slice_equal(slice_trim(wanted), id));
 }
 
 static bool original_matches(struct slice transaction_id, struct slice replay_of)
@@ -45,7 +59,7 @@ static bool original_matches(struct slice transaction_id, struct slice replay_of
         id.type != JSON_STRING)
         return false;
     struct arena scratch = {0};
-    bool same = slice_equal(transaction_id, json_prose(id, &scratch));
+    bool same = transaction_id_matches(transaction_id, json_prose(id, &scratch));
     arena_free(&scratch);
     return same;
 }
@@ -100,7 +114,8 @@ enum search_verdict search_criteria_judge(const struct search_criteria *criteria
     struct payload payload;
     payload_open(frame, &payload);
     if (criteria->transaction_id.n > 0 &&
-        !slice_equal(criteria->transaction_id, frame->transaction_id) &&
+        !transaction_id_matches(criteria->transaction_id, frame->transaction_id) &&
+        !(criteria->has_message_id && uuid_equal(&criteria->message_id, &frame->message_id)) &&
         !original_matches(criteria->transaction_id, payload.attributes.replay_of))
         return SEARCH_MISS;
     if (criteria->header.n > 0 && !headers_match(criteria->header, payload.attributes.headers))

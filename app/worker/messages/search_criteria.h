@@ -7,14 +7,21 @@
 
 /* An empty or NULL member matches every message. */
 struct search_criteria {
-    struct slice transaction_id; /* of the message, or of the original that it replays */
-    struct slice header;         /* NAME or NAME:VALUE */
+    /* Of the message, or of the original that it replays. It also matches without the spaces
+     * around it, and as a message id. */
+    struct slice transaction_id;
+    struct uuid message_id; /* what transaction_id spells, if has_message_id */
+    bool has_message_id;
+    struct slice header; /* NAME or NAME:VALUE */
     const struct search_text *text;
 };
 
 /* Reads them from a query. They live as long as the arena. */
 [[nodiscard]] bool search_criteria_read(struct slice query, struct arena *arena,
                                         struct search_criteria *out, struct err *err);
+
+/* Whether the hash of transaction_id can rule messages out. */
+bool search_criteria_have_hash(const struct search_criteria *criteria);
 
 enum search_verdict {
     SEARCH_MISS,

@@ -18,8 +18,9 @@ function confirmSeek(title, route, target, plan) {
         confirm: 'Seek',
         danger: true,
         async run() {
-            await post(route, target);
-            return 'Moved the group.';
+            /** @type {Api.Effects} Running consumers may have changed the counts since the plan. */
+            const { skipped, redelivered } = await post(`${route}?counts=true`, target);
+            return `Moved the group. Skipped: ${number(skipped)}. Delivered again: ${number(redelivered)}.`;
         },
     });
 }

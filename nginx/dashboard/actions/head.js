@@ -5,7 +5,7 @@ import { isAdmin } from '../core/session.js';
 import { ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { cursorEffects, field, messageLink, notice } from '../ui/parts.js';
-import { payloadPreview } from '../ui/payload.js';
+import { codeBlock, payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
 const SHOWN_SUSPECTS = 100;
@@ -49,39 +49,72 @@ export async function endLease(queue, cursor) {
     });
 }
 
-/** The page may be seconds old, so the counts come from a new look at the cursor.
- * @param {string} queue @param {Api.Cursor} shown @param {string} transactionId of its next message */
-export async function deadLetterHead(queue, shown, transactionId, reason = 'Moved by an operator') {
-    const { partitionId, consumerGroup } = shown;
-    /** @type {Api.Why} */
-    const { partitions } = await get(path`resources/queues/${queue}/why`, { consumerGroup, partition: selector(shown), limit: 100 });
-    const cursor = partitions.find(({ head }) => head?.offset === shown.head?.offset && head?.transactionId === transactionId);
-    if (!cursor) throw new Error('The group has moved past this message.');
-    const { pending, batchSize, leasedUntil } = cursor;
+/** A nack leaves the messages before it open, so the one that fails need not be the head. @param {Api.Cursor} cursor */
+export const culprit = ({ failing, head }) => failing ?? head;
+
+/** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
+export const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects : null);
+
+/** @param {string} queue @param {string} consumerGroup @param {string} partition @returns {Promise<Api.Cursor[]>} */
+const diagnose = async (queue, consumerGroup, partition) => (await get(path`resources/queues/${queue}/why`, { consumerGroup, partition, limit: 100 })).partitions;
+
+/** @param {Api.Cursor} cursor @param {string} transactionId */
+function describeMove({ consumerGroup, kind, pending, failing }, transactionId) {
+    const rest = ` and continues with the ${count(pending - 1, 'message')} ${failing ? 'before and behind it, in order' : 'behind it'}`;
+    return `${capitalized(groupPhrase(consumerGroup, 'the group '))} skips ${transactionId}${kind ? '' : rest}. You can replay it later.`;
+}
+
+/** @param {string} queue @param {Api.Cursor} cursor as it is now @param {string} [reason] what the user has entered already */
+function askToDeadLetter(queue, cursor, reason) {
+    const { partitionId, consumerGroup, batchSize, leasedUntil, lastError } = cursor, message = culprit(cursor);
+    if (!message?.transactionId) throw new Error('The message cannot be read.');
     if (leasedUntil && !isAdmin()) throw new Error('A consumer has leased this message meanwhile. Only an admin can end its lease.');
+    const { transactionId, offset } = message, ownError = lastError?.offset === offset && lastError.error;
+    const isLeased = offset - (cursor.head?.offset ?? offset) < batchSize;
     ask({
         title: 'Move 1 message to the dead letters?',
         body: [
-            el('p', '', `${capitalized(groupPhrase(consumerGroup, 'the group '))} skips ${transactionId}`
-                + `${cursor.kind ? '' : ` and continues with the ${count(pending - 1, 'message')} behind it`}. You can replay it later.`),
-            cursorEffects({ skipped: 1, redelivered: leasedUntil ? Math.max(batchSize - 1, 0) : 0 }),
+            el('p', '', describeMove(cursor, transactionId)),
+            cursorEffects({ skipped: 1, redelivered: leasedUntil ? batchSize - Number(isLeased) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
-            field('Reason', 'error', { value: reason, required: true }),
+            ownError && codeBlock(ownError),
+            field('Reason', 'error', ownError
+                ? { value: reason ?? '', placeholder: "Leave empty to keep the consumer's error" }
+                : { value: reason ?? 'Moved by an operator', required: true }),
         ],
         confirm: leasedUntil ? 'End lease and move' : 'Move',
         danger: true,
         async run({ error }) {
             try {
-                await post(path`messages/${partitionId}/${transactionId}/dlq?offset=${String(cursor.head?.offset)}`, { consumerGroup, error, ...(leasedUntil && { endLease: true }) });
+                await post(path`messages/${partitionId}/${transactionId}/dlq?offset=${String(offset)}`,
+                    { consumerGroup, error: error || undefined, ...(leasedUntil && { endLease: true }) });
                 return 'Moved 1 message to the dead letters.';
             } catch (refusal) {
                 if (leasedUntil || !(refusal instanceof ApiError && refusal.status === 409)) throw refusal;
                 // A consumer came first, so a new question replaces this one.
-                await deadLetterHead(queue, cursor, transactionId, error);
+                await deadLetterShown(queue, cursor, error);
                 return () => {};
             }
         },
     });
+}
+
+/** The page may be seconds old, so the counts come from a new look at the cursor.
+ * @param {string} queue @param {Api.Cursor} shown @param {string} [reason] */
+export async function deadLetterShown(queue, shown, reason) {
+    const wanted = culprit(shown);
+    const cursor = (await diagnose(queue, shown.consumerGroup, selector(shown)))
+        .find((now) => culprit(now)?.offset === wanted?.offset && culprit(now)?.transactionId === wanted?.transactionId);
+    if (!cursor) throw new Error('The group has moved past this message, or another one fails now.');
+    askToDeadLetter(queue, cursor, reason);
+}
+
+/** Takes the message that holds an ordered partition up. @param {string} queue @param {string} consumerGroup @param {Api.GroupPartition} row */
+export async function deadLetterIn(queue, consumerGroup, { partition, partitionId }) {
+    const cursor = (await diagnose(queue, consumerGroup, partition)).find((entry) => entry.partitionId === partitionId);
+    if (!cursor) throw new Error('The group has no pending message here any more.');
+    if (suspectBatch(cursor)) throw new Error('Any message of the batch may crash the consumer. Open the partition for its diagnosis.');
+    askToDeadLetter(queue, cursor);
 }
 
 /** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Api.Suspects} suspects */

@@ -1,7 +1,7 @@
 // What needs attention, in words, each with the page that has its remedy.
 import { count, DEFAULT_GROUP, duration, groupName } from './format.js';
 
-/** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
+/** @typedef {{tone: 'bad' | 'warn', title: string, subject?: string, group?: import('./address.js').Query, text: string, remedy: string, page: string, query?: import('./address.js').Query}} Advice */
 
 const DOCTOR = 'Run queenctl doctor on the host.';
 export const FLOW_REMEDY = 'Replay its dead jobs, or run or cancel the held job.';
@@ -85,5 +85,6 @@ export function queueAdvice({ state, queue, consumerGroup, count: amount, oldest
         dead_letters: ['warn', `${count(amount ?? 0, 'dead letter')}, the newest from the last hour.`, 'Replay or purge', 'dead-letters'],
     };
     const [tone, text, remedy, page = 'queue', more] = advice[state];
-    return { tone, title: state.replaceAll('_', ' '), subject, text, remedy, page, query: { queue, consumerGroup, ...more } };
+    const group = queue && consumerGroup ? { queue, consumerGroup } : undefined;
+    return { tone, title: state.replaceAll('_', ' '), subject, group, text, remedy, page, query: { queue, consumerGroup, ...more } };
 }

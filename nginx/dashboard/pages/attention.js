@@ -11,8 +11,9 @@ import { link, notice } from '../ui/parts.js';
 const FINDINGS_READ = 1000, FINDINGS_PER_CAUSE = 3, FINDINGS_PER_PAGE = 10;
 
 /** @param {import('../core/findings.js').Advice} advice @param {import('../ui/dom.js').Content} remedy */
-function finding({ tone, title, subject, text }, remedy) {
-    return el('article', 'finding', el('p', '', el('span', `badge ${tone}`, title), subject && el('strong', '', ` ${subject}:`), ` ${text}`), remedy);
+function finding({ tone, title, subject, group, text }, remedy) {
+    const named = subject && el('strong', '', ' ', group ? link(subject, 'group', group) : subject, ':');
+    return el('article', 'finding', el('p', '', el('span', `badge ${tone}`, title), named, ` ${text}`), remedy);
 }
 
 /** @param {import('../core/findings.js').Advice} advice */

@@ -1,6 +1,6 @@
 // A queue's Diagnosis tab: a card for each cause that keeps partitions from moving, with the remedies.
 import { seek } from '../actions/group.js';
-import { deadLetterHead, endLease, showBatch } from '../actions/head.js';
+import { culprit, deadLetterShown, endLease, showBatch, suspectBatch } from '../actions/head.js';
 import { mayConfigure, setMaxDeliveries, setOwnMaxDeliveries } from '../actions/options.js';
 import { currentAddress } from '../core/address.js';
 import { get, path } from '../core/api.js';
@@ -21,29 +21,26 @@ import { queueNotices } from './queue_notices.js';
 
 const ENTRIES_PER_CARD = 3, ENTRIES_PER_PAGE = 10, GROUPS_NAMED = 3;
 
-/** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
-const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects : null);
-
 /** @param {Context} context @param {Api.Cursor} cursor */
 function remedies({ queue, why, configurable }, cursor) {
     const seekButton = jobOffset(cursor.partitionId) < 0 && action('Seek', () => seek(queue, cursor.consumerGroup, cursor.partition));
     if (cursor.reader !== undefined) return buttons(readerLink(cursor), seekButton);
-    const id = cursor.head?.transactionId, leased = cursor.leasedUntil !== null;
+    const id = culprit(cursor)?.transactionId, leased = cursor.leasedUntil !== null;
     const ownLimit = why.groups.find(({ name }) => name === cursor.consumerGroup)?.ownOptions?.maxDeliveries;
     return buttons(
         configurable && cursor.state === 'crash_loop' && !(ownLimit ?? why.maxDeliveries)
             && action('Set maxDeliveries', () => (ownLimit === undefined ? setMaxDeliveries(queue) : setOwnMaxDeliveries(queue, cursor.consumerGroup)), 'primary'),
-        id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterHead(queue, cursor, id)),
+        id && !suspectBatch(cursor) && (isAdmin() || !leased) && action('Move to dead letters', () => deadLetterShown(queue, cursor)),
         leased && isAdmin() && action('End lease', () => endLease(queue, cursor)),
         seekButton);
 }
 
 /** @param {string} queue @param {Api.Cursor} cursor */
 function headMessage(queue, cursor) {
-    const { head, partitionId } = cursor, batch = suspectBatch(cursor);
-    if (!head?.transactionId) return false;
-    const first = jobOrMessageLink({ queue, partitionId, transactionId: head.transactionId, offset: head.offset, consumerGroup: cursor.consumerGroup });
-    if (!batch) return [el('p', 'muted', 'Head message: ', first), payloadPreview(head, 'data')];
+    const { partitionId, consumerGroup } = cursor, batch = suspectBatch(cursor), message = batch ? cursor.head : culprit(cursor);
+    if (!message?.transactionId) return false;
+    const first = jobOrMessageLink({ queue, partitionId, transactionId: message.transactionId, offset: message.offset, consumerGroup });
+    if (!batch) return [el('p', 'muted', cursor.failing ? 'Failing message: ' : 'Head message: ', first), payloadPreview(message, 'data')];
     return [
         el('p', 'muted', `Suspect batch: ${count(batch.to - batch.from + 1, 'message')} from `, first,
             batch.otherPartitions > 0 && `, and those of ${count(batch.otherPartitions, 'other partition')}`),
@@ -53,13 +50,13 @@ function headMessage(queue, cursor) {
 
 /** @param {Context} context @param {Api.Cursor} cursor */
 function cursorReport(context, cursor) {
-    const { head, lastError } = cursor;
+    const { lastError } = cursor;
     return el('article', 'cursor',
         el('h3', '', jobOffset(cursor.partitionId) < 0 && cursor.partition,
             el('span', 'muted', `${cursor.kind ? `a ${cursor.kind} ` : ''}for ${groupPhrase(cursor.consumerGroup)}`)),
         el('div', '',
             lastError && el('div', 'last-error',
-                el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== head?.offset && ', of a later message of the batch'),
+                el('p', 'muted', 'Last error, at ', time(lastError.at), lastError.offset !== culprit(cursor)?.offset && ', of another message of the batch'),
                 textPreview(lastError.error, 'Last error')),
             facts({
                 'Pending': number(cursor.pending),

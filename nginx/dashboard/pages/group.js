@@ -1,5 +1,6 @@
 // One consumer group in one queue: its figures, its lag over time, and its position in each partition.
 import { removeGroup, seek, setGroupPaused } from '../actions/group.js';
+import { deadLetterIn } from '../actions/head.js';
 import { editGroupOptions } from '../actions/options.js';
 import { get, path } from '../core/api.js';
 import { count, duration, groupName, isReaderGroup, localTime, NONE, number, offsetText, since } from '../core/format.js';
@@ -11,7 +12,7 @@ import { holderName } from '../ui/holder.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
 import { panel } from '../ui/panel.js';
-import { badge, choice, countLink, facts, field, heading, link, notice, queueLink, readerLink, time } from '../ui/parts.js';
+import { badge, buttons, choice, countLink, facts, field, heading, link, notice, queueLink, readerLink, time } from '../ui/parts.js';
 import { textPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -76,6 +77,14 @@ function leaseText({ lease, jobs }) {
     return el('span', { title: `${jobs ? 'The first lease expires' : 'Expires'} at ${localTime(lease.expiresAt)}` }, `${held} ${since(lease.acquiredAt)}`);
 }
 
+/** Jobs are set aside one by one, in the queue's diagnosis. @param {string} queue @param {string} group @param {Api.GroupPartition} row */
+function partitionButtons(queue, group, row) {
+    const isStuck = (row.failing || row.attempts > Number(row.lease !== null)) && !row.jobs && !isReaderGroup(group);
+    return buttons(
+        isStuck && (isAdmin() || !row.lease) && action('Move to dead letters', () => deadLetterIn(queue, group, row)),
+        action('Seek', () => seek(queue, group, row.partition)));
+}
+
 /** @param {Record<string, string>} query @param {string} route */
 function partitionListing({ queue, consumerGroup, partition: only, search = '', sort }, route) {
     return listing({
@@ -100,7 +109,7 @@ function partitionListing({ queue, consumerGroup, partition: only, search = '', 
             ['Lease', leaseText],
             ['Holder', (row) => holderName(row.lease?.holder)],
             ['Last ack', (row) => time(row.lastConsumedAt), 'figure'],
-            mayWrite() && ['', (row) => action('Seek', () => seek(queue, consumerGroup, row.partition)), 'actions'],
+            mayWrite() && ['', (row) => partitionButtons(queue, consumerGroup, row), 'actions'],
         ]),
         nothing: 'No partitions found.',
         live: true,

@@ -144,7 +144,7 @@ export function searchPage(query) {
     /** @param {string} label @param {string} name @param {Partial<HTMLInputElement>} properties */
     const input = (label, name, properties) => field(label, name, { type: 'search', value: query[name] ?? '', ...properties });
     const form = el('form', { className: 'card search', role: 'search' },
-        input('Transaction id', 'transactionId', { placeholder: 'Exact id' }),
+        input('Transaction id', 'transactionId', { placeholder: 'Or a message id' }),
         input('Header', 'header', { placeholder: 'name or name:value' }),
         input('Payload contains', 'text', {}),
         queueFilter(query),

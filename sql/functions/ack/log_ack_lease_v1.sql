@@ -109,6 +109,7 @@ begin
           and (next_message.lease_seconds is null
                or ack.upto = consumer.batch_end
                and not consumer.lease_conflated
+               and consumer.set_aside is null
                and num_nonnulls(
                    consumer.sizing, consumer.expiries, consumer.expiries_since_late_ack) = 0
                and (consumer.jobs_floor < v_now) is not true)

@@ -3,7 +3,7 @@
 --
 -- Parameters: p_restart  as group_restart_v1 returns it
 -- Algorithm:  a conflating group receives only a partition's newest message, which is a repeat only
---             if it had consumed it.
+--             if it had consumed or leased it.
 -- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1
 --             and jobs_move_v1 (read)
 -- Locks:      none
@@ -30,8 +30,9 @@ begin
                sum(
                    case
                        when c_conflates
-                           then (m.redelivered > 0 and s.committed >= p.last_offset)::int
-                       else m.redelivered + coalesce(j.redelivered, 0)
+                           then (m.redelivered > 0 and s.committed >= p.last_offset
+                                 or l.leased > 0 and c.batch_end >= p.last_offset)::int
+                       else m.redelivered + coalesce(j.redelivered, 0) + l.leased
                    end),
                0)
     into skipped, redelivered
@@ -48,6 +49,8 @@ begin
         offset 0
     ) as s
     cross join lateral queen.group_move_v1(row(p.*), s.committed, s.target) as m
+    cross join lateral queen.lease_messages_v1(
+        row(c.*), greatest(s.target + 1, p.log_start), now()) as l (leased)
     left join lateral (
         select *
         from queen.jobs_move_v1(row(p.*), row(c.*), p_group.id, s.target, true)

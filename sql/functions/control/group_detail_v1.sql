@@ -2,12 +2,13 @@
 --
 -- Parameters: p_group
 --             p_limit, p_offset  cursors, counted over all queues in order of (queue, partition)
+--             p_lease_ids  the caller may ack, so it may see them
 -- Returns:    the answer of GET /api/v1/consumer-groups/:group (contract 2, section 2), as text; {} when
 --             the group has no cursor. The first page has every queue in which the group is paused or has options.
 -- Tables:     queues, log_groups, log_catalog, consumer_groups_metadata, those of cursor_lag_v1,
 --             group_consumed_at_v1, group_own_json_v1 and group_losses_json_v1 (read)
 -- Locks:      none
-create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int)
+create or replace function queen.group_detail_v1(p_group text, p_limit int, p_offset int, p_lease_ids boolean default false)
 returns text
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
@@ -49,7 +50,7 @@ as $$
           cross join lateral (select x as queue from queen.queues x where x.id = p.queue_id limit 1) as owner
           cross join lateral queen.cursor_lag_v1(p.id, p_group) as c
           cross join lateral json_build_object(
-                     'partition', c.partition, 'workerId', (c.cursor).worker_id,
+                     'partition', c.partition, 'workerId', case when p_lease_ids then (c.cursor).worker_id end,
                      'lastConsumedAt', queen.time_text_v1(queen.group_consumed_at_v1(c.group_id, c.cursor))::json,
                      'totalConsumed', c.consumed, 'offsetLag', c.lag,
                      'timeLagSeconds', queen.seconds_since_v1(queen.lag_since_v1(owner.queue, c.oldest, c.unread, c.ready_at)),

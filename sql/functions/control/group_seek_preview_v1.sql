@@ -15,7 +15,9 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with moves as materialized (
         select m.skipped + coalesce(j.skipped, 0) as skipped,
-               m.redelivered + coalesce(j.redelivered, 0) as redelivered,
+               m.redelivered + coalesce(j.redelivered, 0)
+                   + queen.lease_messages_v1(
+                       c.cursor, greatest(t.target + 1, p.log_start), now()) as redelivered,
                greatest(queen.lease_is_live_v1(c.cursor, now())::int, j.leases) as leases,
                c.committed is null as is_new
         from queen.queues q

@@ -8,7 +8,7 @@
 --             p_ids        of change_ids_check_v1
 --             p_offset     of group_seek_offset_v1, which replaces p_timestamp
 -- Returns:    cursors  their number; 0 = no such queue or partition
---             skipped, redelivered  the sums of group_move_v1 and jobs_move_v1
+--             skipped, redelivered  the sums of group_move_v1, jobs_move_v1 and lease_messages_v1
 -- Algorithm:  cursors that do not exist are made, unless the subscription already puts them at the
 --             target.
 --             A new group is subscribed. See cursor_reset_v1.
@@ -163,6 +163,7 @@ begin
             last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(consumer.*), seek.target)),
             last_error = null,
+            set_aside = null,
             consumption = queen.cursor_consumption_v1(row(consumer.*), v_now),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         from unnest(v_ids) as sought (id),
@@ -177,11 +178,14 @@ begin
         returning consumer.partition_id,
                   row(stored.*)::queen.log_partitions as partition,
                   earlier.committed as before,
-                  consumer.committed as after
+                  consumer.committed as after,
+                  queen.lease_messages_v1(
+                      row(earlier.*), greatest(consumer.committed + 1, stored.log_start),
+                      v_now) as leased
     )
     select array_agg(moved.partition_id) filter (where moved.after < moved.before),
            group_seek_v2.skipped + coalesce(sum(move.skipped), 0),
-           group_seek_v2.redelivered + coalesce(sum(move.redelivered), 0)
+           group_seek_v2.redelivered + coalesce(sum(move.redelivered + moved.leased), 0)
     into v_back, skipped, redelivered
     from moved, queen.group_move_v1(moved.partition, moved.before, moved.after) as move;
 

@@ -1,17 +1,18 @@
 -- groups_lagging_v1: the cursors whose lag in time is over a limit, worst first.
 --
 -- Parameters: p_min_seconds, p_limit, p_offset
+--             p_lease_ids  the caller may ack, so it may see them
 -- Returns:    the answer of GET /api/v1/consumer-groups/lagging (contract 2, section 2), as text
 -- Tables:     queues, those of log_active_v1, cursor_lag_v1 and group_consumed_at_v1 (read)
 -- Locks:      none
-create or replace function queen.groups_lagging_v1(p_min_seconds int, p_limit int, p_offset int)
+create or replace function queen.groups_lagging_v1(p_min_seconds int, p_limit int, p_offset int, p_lease_ids boolean default false)
 returns text
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select coalesce(json_agg(queen.json_extend_v1(json_build_object(
                'consumer_group', t.consumer_group, 'queue_name', t.queue, 'partition_name', t.partition,
-               'partition_id', t.partition_id, 'worker_id', (t.cursor).worker_id, 'offset_lag', t.lag,
+               'partition_id', t.partition_id, 'worker_id', case when p_lease_ids then (t.cursor).worker_id end, 'offset_lag', t.lag,
                'time_lag_seconds', t.age, 'lag_hours', round(t.age / 3600.0, 2),
                'oldest_unconsumed_at', queen.time_text_v1(t.oldest)::json,
                'last_consumed_at', queen.time_text_v1(queen.group_consumed_at_v1(t.group_id, t.cursor))::json),

@@ -5,7 +5,7 @@
 --                 otherwise those of jobs_seek_v1
 -- Returns:    leases  the running rows that go
 -- Algorithm:  a message is skipped if it is pending only before the move, and redelivered if it is
---             pending only after it.
+--             pending only after it, or if it loses its lease and stays pending.
 --             The open rows are counted apart from the cancelled ones, because the index has all
 --             that they need.
 --             With p_drops, a cancelled job that the cursor has passed counts like any other
@@ -38,12 +38,10 @@ begin
     where t.head <= c_to + 1 or (t.copies = 0 and t.first > c_to); -- its rows are all on one side
     select count(*) filter (where p_drops and j."offset" <= c_to)
                - count(*) filter (where j."offset" > c_from and j."offset" <= c_to),
-           -count(*) filter (where j."offset" > c_to and j."offset" <= c_from),
+           -count(*) filter (where j."offset" > c_to and j."offset" <= c_from and not r.is_running),
            count(*)
                filter (
-                   where j.leased_at is not null
-                     and j.due_at >= statement_timestamp()
-                     and (p_drops or (j."offset" > c_to and j."offset" <= c_from)))
+                   where r.is_running and (p_drops or (j."offset" > c_to and j."offset" <= c_from)))
     into skipped, redelivered, leases
     from (
         select o."offset", o.leased_at, o.due_at
@@ -53,7 +51,10 @@ begin
         select o."offset", o.leased_at, o.due_at
         from queen.jobs_untallied_v1(v_tally) as o
         where v_tally.head is not null
-    ) as j;
+    ) as j
+    cross join lateral (
+        select j.leased_at is not null and j.due_at >= statement_timestamp() as is_running
+    ) as r;
     if v_tally.head > c_to + 1 then
         redelivered := redelivered - v_tally.retries;
     elsif p_drops then

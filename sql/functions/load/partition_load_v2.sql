@@ -12,7 +12,8 @@
 --             consumed    positions retired, over the groups that count
 --             oldest      when the first pending message was pushed
 --             retrying    with a retry that waits
---             ready       pending, and neither processing nor only waiting
+--             ready       pending, and neither processing nor only waiting. It is 0 while a lease
+--                         holds only deleted messages, because nothing else would show that hold.
 --             open        with an open row
 --             pausing     cursors in a retry pause; their first messages count as ready
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1,
@@ -76,7 +77,10 @@ as $$
                        )
                end) as oldest,
            coalesce(jobs.retrying, 0) as retrying,
-           greatest(backlog.pending - backlog.processing - coalesce(jobs.waiting, 0), 0) as ready,
+           case
+               when cursors.holds_deleted or cursors.retry_leases > coalesce(jobs.running, 0) then 0
+               else greatest(backlog.pending - backlog.processing - coalesce(jobs.waiting, 0), 0)
+           end as ready,
            coalesce(jobs.open, 0) as open,
            part.last_offset + 1 - coalesce(part.resumed_offset, part.first_offset, 0) as pushed,
            cursors.pausing
@@ -99,6 +103,15 @@ as $$
                        filter (
                            where queen.lease_is_live_v1(consumer.cursor, statement_timestamp())),
                    0)::bigint as leased,
+               bool_or(
+                   (consumer.cursor).batch_end between consumer.committed + 1 and part.log_start - 1
+                   and queen.lease_is_live_v1(consumer.cursor, statement_timestamp())
+               ) as holds_deleted,
+               count(*)
+                   filter (
+                       where queen.lease_is_retry_v1(consumer.cursor)
+                         and queen.lease_is_live_v1(consumer.cursor, statement_timestamp())
+                   ) as retry_leases,
                coalesce(sum((consumer.cursor).total_consumed), 0)::bigint as consumed,
                array_agg(consumer.group_id) as group_ids,
                array_agg(greatest(consumer.committed + 1, retained.log_start)) as heads,

@@ -20,6 +20,5 @@ as $$
     from queen.log_active_v1(p_queue_id) as a
     cross join lateral queen.log_partition_v1(a.id) as p
     cross join lateral queen.log_cursors_v1(row(p.*)) as c
-    cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as w
-    cross join lateral queen.cursor_leases_v1(p.id, c.group_id, c.cursor, w.head) as l;
+    cross join lateral queen.cursor_leases_v1(p.id, c.group_id, c.cursor) as l;
 $$;

@@ -19,7 +19,7 @@ as $$
         where p_offset >= p.log_start
           and coalesce(
               (select j.due_at < 'infinity' from queen.job_row_v1(c.group_id, p.id, p_offset) as j),
-              p_offset > c.committed)
+              p_offset > c.committed and ((c.cursor).set_aside @> p_offset) is not true)
           and not queen.group_conflates_v1(g)
     );
 $$;

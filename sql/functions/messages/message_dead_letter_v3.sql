@@ -1,25 +1,28 @@
--- message_dead_letter_v3: dead-letters a message by request, if it is the next one of a group, or
--- an open job or retry.
+-- message_dead_letter_v3: dead-letters a message by request, if it is the next one of a group, the
+-- one that fails in its batch, or an open job or retry.
 --
 -- Parameters: p_id  of the dead letter to be; a repeat of the call finds it and is answered as the
 --                 first
 --             p_partition_id, p_off  the message's place
 --             p_message_id, p_txn, p_payload, p_created_at  its snapshot
---             p_error  the reason
+--             p_error  the reason; '' = the consumer's last error for it, if there is one
 --             p_group  whose cursor moves
 --             p_end_lease  a live lease is ended instead of refusing the call; NULL = the caller's
 --                 route lacks this
 --             p_ids  of change_ids_check_v1
 -- Returns:    refusal      NULL when it was filed, else why not; a refused call ends no lease
 --             redelivered  the other messages of the lease that it ended; NULL = it ended none
+--             reason       of the dead letter; NULL if this call filed none
 -- Algorithm:  the next message is the first stored one behind the group's cursor; a live lease may
 --             hold it, then it is its consumer's. The cursor moves past the one message, an expired
 --             lease and the retry state go. Where nobody has consumed yet, the first stored message
 --             is the next, and the queue mode is registered, as a first pop does. Where only named
 --             groups consume, it is not: a cursor that nobody moves would keep everything pending.
+--             For a failing message behind the next one, the cursor stays, and notes it in
+--             set_aside. A conflating cursor moves, because it would skip the older ones anyway.
 -- Tables:     log_partitions, log_segments (read), log_consumers (update), log_dlq, log_failures
---             (insert); those of log_group_register_v1, job_dead_letter_v1, job_leases_expire_v1
---             and queue_size_forget_absent_v1
+--             (insert); those of log_group_register_v1, job_dead_letter_v1, job_leases_expire_v1,
+--             queue_size_forget_absent_v1 and set_aside_pass_v1
 -- Locks, in order: those of log_group_register_v1 and log_cursors_ensure_v1, when they are needed;
 --             the group's log_consumers row FOR UPDATE; its rows of log_jobs
 create or replace function queen.message_dead_letter_v3(
@@ -35,7 +38,8 @@ create or replace function queen.message_dead_letter_v3(
     p_end_lease boolean,
     p_ids text,
     out refusal text,
-    out redelivered bigint
+    out redelivered bigint,
+    out reason text
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -57,6 +61,7 @@ declare
     v_group_id bigint;
     v_job queen.log_jobs;
     v_alone boolean; -- it leaves the cursor where it is
+    v_settled bigint; -- messages that the cursor passes
 begin
     p_partition_id := queen.job_partition_v1(p_partition_id);
 
@@ -125,47 +130,75 @@ begin
     refusal := case
         when v_job.due_at = 'infinity' then 'this message is cancelled or a dead letter already'
         when p_off <= v_cursor.committed and not v_alone then c_cursor || ' is past this message'
+        when v_cursor.set_aside @> p_off and not v_alone then 'this message is set aside already'
         when v_leased and p_end_lease is null then c_leased
         when v_leased and not p_end_lease
             then c_leased || ': wait, or have an admin send endLease:true'
-        when v_next is distinct from p_off and not v_alone then c_not_next
+        when v_alone or p_off = v_next then null
+        when (p_off > v_next and p_off = queen.cursor_failing_v1(v_cursor)) is not true
+            then c_not_next
     end;
     if refusal is not null then
         return;
     end if;
+    reason := coalesce(
+        nullif(p_error, ''), nullif(v_job.last_error, ''),
+        case
+            when (v_cursor.last_error)."offset" = p_off then nullif((v_cursor.last_error).error, '')
+        end,
+        'Moved to the dead-letter queue by request');
 
     -- 6. File an open job or retry, or a job beyond the next one, without moving the cursor.
     if v_alone then
         redelivered := case when v_leased then 0 end;
         perform queen.job_dead_letter_v1(
-            v_cursor, v_group_id, v_job, p_off, p_error, p_message_id, p_txn, p_payload, p_id,
+            v_cursor, v_group_id, v_job, p_off, reason, p_message_id, p_txn, p_payload, p_id,
             p_created_at);
         return;
     end if;
 
-    -- 7. Otherwise end the lease, file the message, and move the cursor past it.
+    -- 7. Otherwise end the lease, file the message, and move the cursor past it if it can.
+    v_settled := case
+        when p_off = v_next or v_cursor.lease_conflated then p_off - v_next + 1
+        else 0
+    end;
     redelivered := case
         when not v_leased then null
         when queen.lease_is_retry_v1(v_cursor)
             then queen.job_leases_expire_v1(v_cursor, v_group_id, p_dry_run => false)
-        else queen.delivery_size_v1(v_cursor, p_off + 1)
+        when v_settled > 0 then queen.delivery_size_v1(v_cursor, p_off + 1)
+        else queen.delivery_size_v1(v_cursor, v_next) - (p_off <= v_cursor.batch_end)::int
     end;
     perform queen.dlq_insert_v1(
-        v_cursor, p_off, p_error, v_cursor.batch_retry_count, p_message_id, p_txn, p_payload, p_id,
+        v_cursor, p_off, reason, v_cursor.batch_retry_count, p_message_id, p_txn, p_payload, p_id,
         p_created_at,
-        case when v_cursor.attempt_offset = p_off then v_cursor.attempt_count else 0 end);
+        case
+            when p_off in (v_cursor.attempt_offset, queen.cursor_failing_v1(v_cursor))
+                then v_cursor.attempt_count
+            else 0
+        end);
     perform queen.queue_size_forget_absent_v1(p_partition_id, p_group);
     update queen.log_consumers consumer
     set (batch_end, worker_id, lease_expires_at, lease_acquired_at, handoff_from, released_at,
          committed, batch_retry_count, attempt_offset, attempt_count, expiries)
-            = (select * from queen.cursor_reset_v1(clock_timestamp(), p_off)),
+            = (
+                select *
+                from queen.cursor_reset_v1(
+                    clock_timestamp(),
+                    case when v_settled > 0 then p_off else consumer.committed end)
+            ),
+        set_aside = case
+            when v_settled > 0 then consumer.set_aside
+            else coalesce(consumer.set_aside, '{}') + int8multirange(int8range(p_off, p_off, '[]'))
+        end,
         last_change = nextval('queen.log_cursor_changes'),
-        total_consumed = consumer.total_consumed + 1,
-        consumption = queen.cursor_consumption_v1(row(consumer.*), clock_timestamp(), 1),
+        total_consumed = consumer.total_consumed + v_settled,
+        consumption = queen.cursor_consumption_v1(row(consumer.*), clock_timestamp(), v_settled),
         last_error = queen.nack_error_v1(consumer.last_error, p_off),
         shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.partition_id = p_partition_id
       and consumer.consumer_group = p_group
       and consumer.generation = v_cursor.generation;
+    perform queen.set_aside_pass_v1(array[p_partition_id], array[p_group]);
 end
 $$;

@@ -3,31 +3,33 @@
 -- Parameters: p_partition_id  that of a job also gives the offset
 --             p_hash    of its transaction id: the lowest retained offset with it is meant
 --             p_offset  its offset, when that is known already
+--             p_txn     its transaction id, if a dead letter may stand for a message that the log does not have
 -- Returns:    no row when the partition does not exist. offset is NULL when the hash is not known;
 --             scan_below is where segments without known hashes end. config and consumer_groups: JSON.
 --             last_errors: JSON, of the groups that are retrying it; NULL = none. facts: of message_rows_v1, or ''
+--             is_letter: blob is only the payload, or NULL, and letter_message_id has the message's id
 -- Algorithm:  a replay with onlyFailedGroup has its original's offset and an id of its own, so the hash chooses between them.
 -- Tables:     log_partitions, queues, log_txns, log_segments, log_consumers, log_dlq, log_jobs (read)
 -- Locks:      none
-create or replace function queen.message_detail_v1(p_partition_id uuid, p_hash bytea, p_offset bigint)
+create or replace function queen.message_detail_v1(p_partition_id uuid, p_hash bytea, p_offset bigint, p_txn bytea default null)
 returns table (partition text, queue text, namespace text, task text, priority int, scan_below bigint, "offset" bigint,
                base_offset bigint, created_at timestamptz, blob bytea, status text, consumed_by int,
                total_groups int, lease_expires_at timestamptz, queue_mode boolean, error text, retry_count int,
-               config text, consumer_groups text, last_errors text, facts text)
+               config text, consumer_groups text, last_errors text, facts text, is_letter boolean, letter_message_id uuid)
 language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,
            case when s.off is not null then
-               queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status) end,
+               queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status, g.retrying) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int - r.unconsumed, cardinality(g.committed),
            coalesce(r.lease_expires_at, g.lease_expires_at), g.queue_mode_id is not null,
            coalesce(d.error, r.last_error), coalesce(d.retry_count, r.failures, (
                select max(h.failures) from unnest(g.group_ids) as x (id), lateral (select * from queen.job_attempts_v1(x.id, p.id, s.off) limit 1) as h), 0),
            json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                              'ttl', q.ttl, 'priority', q.priority)::text,
-           coalesce(u.groups, '[]'), u.errors, coalesce(r.facts::text, '')
+           coalesce(u.groups, '[]'), u.errors, coalesce(r.facts::text, ''), s.is_letter, s.message_id
     from queen.log_partition_v1(queen.job_partition_v1(p_partition_id)) as p
     join queen.queues q on q.id = p.queue_id
     cross join lateral queen.log_progress_v1(p.id) as g
@@ -36,21 +38,28 @@ as $$
                         (select min(f.found) from queen.log_txn_find_v1(p.id, array[p_hash], greatest(p.txns_start, p.log_start), null, null) as f),
                         (select min(j."offset")
                          from queen.log_cursors_v1(p) as c, queen.jobs_returned_v1(c.group_id, p_hash) as j
-                         where j.partition_id = p.id and j.due_at < 'infinity' and j.blob is not null)) as off
+                         where j.partition_id = p.id and j.due_at < 'infinity' and j.blob is not null),
+                        (select e."offset" from queen.dlq_of_address_v1(p.id, p_txn) as x, lateral (select * from queen.log_dlq y where y.id = x.id limit 1) as e
+                         order by x.failed_at desc limit 1)) as off
         offset 0) as a
     left join lateral (
-        select a.off, a.off as base_offset, j.created_at, j.blob
+        select a.off, a.off as base_offset, j.created_at, j.blob, false as is_letter, null::uuid as message_id
         from unnest(g.group_ids) as x (id), queen.job_row_v1(x.id, p.id, a.off) as j where j.hash = p_hash and j.blob is not null
         union all
-        select a.off, l.base_offset, l.created_at, l.blob from queen.log_segments_at_v1(array[p.id], array[a.off]) as l
+        select a.off, a.off, coalesce(e.created_at, e.failed_at), e.payload, true, e.message_id
+        from queen.log_dlq e
+        where e.partition_id = p.id and e."offset" = a.off and (e.transaction_id = p_txn) is true
+          and (a.off < p.log_start or p_txn like 'dlq:%')
+        union all
+        select a.off, l.base_offset, l.created_at, l.blob, false, null from queen.log_segments_at_v1(array[p.id], array[a.off]) as l
         limit 1) as s on true
     cross join lateral queen.message_rows_v1(p.id, s.off, g.group_ids, g.positions, g.queue_mode_id) as r
     cross join lateral (
         select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
-                   'name', c.consumer_group, 'group', c.consumer_group, 'consumed', coalesce(t.state = 'completed', c.committed >= s.off),
+                   'name', c.consumer_group, 'group', c.consumer_group, 'consumed', t.state = 'completed',
                    'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
                        when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
-                   case when t.state <> 'completed' then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
+                   case when t.state not in ('completed', 'pending', 'processing') then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
                    queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(q, c.consumer_group))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
@@ -58,8 +67,19 @@ as $$
         from queen.present_cursors_v1(p) as c
         left join lateral queen.job_row_v1(c.group_id, p.id, s.off) as j on true
         cross join lateral (
-            select queen.job_state_v1(j, statement_timestamp()) as state,
-                   coalesce(queen.job_error_v1(j), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error) as t) as u
+            select case
+                       when j.due_at < 'infinity' then queen.job_state_v1(j, statement_timestamp())
+                       when (c.committed >= s.off or (c.cursor).set_aside @> s.off or j.due_at = 'infinity')
+                            and exists (select from queen.log_dlq e
+                                        where e.partition_id = p.id and e."offset" = s.off
+                                          and (e.consumer_group = c.consumer_group and e.rewound_for is null) is true)
+                           then 'dead_letter'
+                       else coalesce(queen.job_state_v1(j, statement_timestamp()),
+                                     queen.search_group_state_v1(s.off, c.committed, c.cursor, clock_timestamp(), s.off < p.log_start,
+                                                                 s.created_at < queen.group_start_time_v1(c.group_id)))
+                   end as state,
+                   coalesce(queen.job_error_v1(j), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error
+            offset 0) as t) as u
     left join lateral (
         select e.error, e.retry_count from queen.log_dlq e
         where e.partition_id = p.id and e."offset" = s.off order by e.failed_at desc limit 1) as d on true

@@ -75,6 +75,14 @@ begin
             elsif p_status not in ('', 'completed') and v_progress.group_ids is not null then
                 v_listed := queen.messages_with_rows_v1(v_part.id, p_status, v_low, v_high, v_need);
             end if;
+            if p_status = 'retrying' then
+                v_listed := v_listed || array(
+                    select k.o
+                    from unnest(v_progress.retrying) as k (o),
+                         queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions, v_progress.queue_mode_id) as r
+                    where k.o between v_low and v_high
+                      and queen.message_status_v1(v_part.id, k.o, null, null, null, r.status, v_progress.retrying) = 'retrying');
+            end if;
             if p_status = 'completed' then
                 v_high := least(v_high, v_progress.completed_upto);
             elsif p_status = 'pending' then
@@ -104,7 +112,7 @@ begin
                                                     order by l.base_offset desc limit 1), v_low)
                      and (p_status = ''
                           or p_status = (select queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
-                                                                        v_progress.span_from, v_progress.span_to, r.status)
+                                                                        v_progress.span_from, v_progress.span_to, r.status, v_progress.retrying)
                                          from queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions,
                                                                     v_progress.queue_mode_id) as r))
                    order by s.base_offset desc, k.o desc
@@ -144,7 +152,7 @@ begin
         cross join lateral queen.log_progress_v1(t.pid) as g
     )
     select g.pid, queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
-           queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status),
+           queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status, r.retrying),
            (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int - j.unconsumed,
            cardinality(r.committed), coalesce(j.lease_expires_at, r.lease_expires_at),
            case when g.first and b.fits then

@@ -64,6 +64,7 @@ begin
                   and hold.reason is null
                   and candidate.attempt_offset is null
                   and candidate.expiries is null
+                  and candidate.set_aside is null
                   and (candidate.single_offsets @> candidate.committed + 1) is not true
                   and (candidate.jobs_floor < v_now) is not true
                 for update of candidate skip locked

@@ -23,6 +23,7 @@
 --             A partition that maxDeliveries (lease_expiries_v1) or autopilot (lease_sizing_v1) isolates is served only
 --             as the first of its claim, and uses up its budget. Autopilot shortens no batch that the client has
 --             set. An exhausted message is leased with take = 0, for log_dlq_exhausted_v1, unless suspect_cursors_admit_v1 reprieves it.
+--             A batch ends before a message that was set aside, and a later claim passes that (set_aside_pass_v1).
 --             A due retry goes first (job_retries_serve_v2). A job cursor gives nothing here.
 --             With p_queues, log_pop_limited_v1 admits the claims under a limit, and passes them back without it.
 --             A cursor that changed after the statement began is skipped like a locked one, and
@@ -52,7 +53,8 @@ declare
     v_admitted uuid[] := p_partition_ids;
 begin
     if (select true from unnest(p_partition_ids, p_groups) as u (id, name), queen.log_cursor_v1(u.id, u.name) as c
-        where c.jobs_floor < v_now or (c.expiries).head is not null limit 1) then
+        where c.jobs_floor < v_now or (c.expiries).head is not null or c.set_aside is not null limit 1) then
+        perform queen.set_aside_pass_v1(p_partition_ids, p_groups);
         for v_retry in
             select * from queen.job_retries_serve_v2(p_claims, p_partition_ids, p_groups, p_queues,
                                                      (null, null, p_lease_seconds, p_workers, p_auto_ack, null, p_most_bytes, null, null, null))
@@ -72,7 +74,7 @@ begin
     with cursors as materialized (
         select u.claim, u.rank, q.name as queue, p.id, p.name, p.last_offset, u.consumer_group, c.jobs_floor < 'infinity' as retries,
                p_budgets[u.claim]::bigint as budget,
-               least(p_budgets[u.claim], p_caps[u.rank],
+               least(p_budgets[u.claim], p_caps[u.rank], lower(c.set_aside) - h.wanted,
                      case when queen.retry_is_alone_v1(q, locked.cursor, h.wanted)
                                or c.single_offsets @> h.wanted then 1 end)::bigint as cap,
                least(p_budgets[u.claim],
@@ -112,6 +114,7 @@ begin
         cross join lateral queen.claim_hold_v1(locked.cursor, v_now, q, p.last_offset - greatest(c.committed, p.log_start - 1),
                                                h.created_at) as hold
         where u.nth = 1 and locked.place = seen.place and hold.reason is null and u.claim <> all (v_retried)
+          and (lower(c.set_aside) <= h.wanted) is not true
           and (p.name <> queen.job_partition_name_v1() or not queen.job_cursor_is_v1(p.id, u.consumer_group))
           and (p_queues is null
                or exists (select 1 from queen.consumer_groups_metadata m

@@ -51,7 +51,7 @@ begin
                         'acquiredAt', queen.time_text_v1(min(lease.acquired_at))::json,
                         'expiresAt', queen.time_text_v1(min(lease.expires_at))::json)
                     from queen.cursor_leases_v1(
-                        stored.id, consumer.group_id, consumer.cursor, consumer.head) as lease
+                        stored.id, consumer.group_id, consumer.cursor) as lease
                     having count(*) > 0
                 ),
                 'state', case when consumer.lag = 0 then 'caught_up' else states.state end,

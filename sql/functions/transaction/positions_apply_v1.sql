@@ -58,6 +58,7 @@ begin
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null,
                 skips = null,
+                set_aside = null,
                 consumption = queen.cursor_consumption_v1(row(c.*), v_now),
                 generation = c.generation + 1,
                 shelved = queen.log_unshelve_v1(row(c.*))

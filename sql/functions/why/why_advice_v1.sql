@@ -28,6 +28,11 @@ as $$
             'The batch is being done again, because a consumer needed longer than its lease and '
             'its ack was refused.',
             'Raise leaseTime, renew the lease while the handler runs, or pop a smaller batch.'),
+           ('leased/deleted',
+            'A consumer holds a batch whose messages have been deleted since. '
+            'The messages behind it wait until that lease ends.',
+            'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
+            'an admin can end the lease.'),
            ('leased/retry',
             'A consumer holds a retry of this partition, which runs one message at a time.',
             'Wait for the ack or for the lease to expire. If the consumer is gone or hangs, '
@@ -79,7 +84,7 @@ as $$
             'The group has received as many messages as rateLimit allows.',
             'Wait, or raise rateLimit. More consumers do not help.'),
            ('retry_pause',
-            'The head message failed and is waiting out its retry delay.',
+            'A message failed and is waiting out its retry delay.',
             'Fix the cause of the failure and wait for the pause to end, '
             'or dead-letter the message.'),
            ('delayed',

@@ -12,7 +12,8 @@
 -- Returns:    no row if the queue does not exist. Otherwise the summary, then a row for each cursor
 --             with unread messages, and for each open job or retry.
 --             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL
---             once the rows before it hold 32 MiB.
+--             once the rows before it hold 32 MiB. is_failing: the row only locates a later message
+--             of the previous entry, the one that fails.
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each
 --             partition, its distance to the second slowest cursor.
 --             The database knows nothing of polls, but a running consumer takes what is ready. So a
@@ -37,7 +38,10 @@ create or replace function queen.why_queue_v1(
     p_cause text,
     p_has_key boolean default true
 )
-returns table (entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea)
+returns table (
+    entry text, head bigint, created_at timestamptz, base_offset bigint, blob bytea,
+    is_failing boolean
+)
 language plpgsql stable
 set work_mem = '32MB' set enable_seqscan = off set enable_bitmapscan = off
 set plan_cache_mode = force_custom_plan
@@ -302,6 +306,7 @@ begin
                        )
                        then '/idle'
                    when verdict.state = 'waiting' and behind.is_absent then '/absent'
+                   when verdict.state = 'leased' and behind.batch_end < behind.head then '/deleted'
                    when verdict.state = 'leased' and behind.slow is not true
                        and (behind.is_renewed
                             or not behind.is_row
@@ -392,7 +397,7 @@ begin
             offset p_offset
         ) as shown
     ),
-    entries (place, cause, entry, head, created_at, base_offset, blob) as (
+    entries (place, cause, entry, head, created_at, base_offset, blob, is_failing) as (
         -- 12. Render the summary.
         select 0 as place,
                null as cause,
@@ -488,7 +493,8 @@ begin
                            from chosen
                        )
                    end),
-               null as head, null as created_at, null as base_offset, null as blob
+               null as head, null as created_at, null as base_offset, null as blob,
+               false as is_failing
         from summary
         union all
         -- 13. Render the entries of the page.
@@ -536,21 +542,31 @@ begin
                                'kind', case when page.is_job then 'job' else 'retry' end)
                        else queen.group_reader_json_v1(v_queue.id, page.consumer_group)
                    end),
-               page.head, page.oldest, segment.base_offset,
+               message.at,
+               case when message.is_failing then segment.created_at else page.oldest end,
+               segment.base_offset,
                case
-                   when sum(length(segment.blob)) over (order by page.place) - length(segment.blob)
-                           < c_blob_bytes
+                   when sum(length(segment.blob)) over (order by page.place, message.at)
+                           - length(segment.blob) < c_blob_bytes
                        then segment.blob
-               end
+               end,
+               message.is_failing
         from page
+        cross join lateral (
+            select page.head, false
+            union all
+            select queen.cursor_failing_v1(row(consumer.*)), true
+            from queen.log_cursor_v1(page.partition_id, page.consumer_group) as consumer
+            where not page.is_row and queen.cursor_failing_v1(row(consumer.*)) > page.head
+        ) as message (at, is_failing)
         left join queen.why_advice_v1() as advice on advice.state = page.cause
-        -- 13a. Find the segment of the head message: the row's own, or else the one in the log.
+        -- 13a. Find the segment of the message: the row's own, or else the one in the log.
         left join lateral (
-            select page.head as base_offset, page.blob
+            select page.head as base_offset, page.blob, page.oldest as created_at
             where page.blob is not null
             union all
-            select stored.base_offset, stored.blob
-            from queen.log_segments_at_v1(array[page.partition_id], array[page.head]) as stored
+            select stored.base_offset, stored.blob, stored.created_at
+            from queen.log_segments_at_v1(array[page.partition_id], array[message.at]) as stored
             where page.blob is null
         ) as segment on true
     )
@@ -562,8 +578,8 @@ begin
                    when entries.place > 0 then json_build_object('cause', entries.cause)
                    else json_build_object('causes', (select causes.list from causes))
                end)::text,
-           entries.head, entries.created_at, entries.base_offset, entries.blob
+           entries.head, entries.created_at, entries.base_offset, entries.blob, entries.is_failing
     from entries
-    order by entries.place;
+    order by entries.place, entries.is_failing;
 end
 $$;

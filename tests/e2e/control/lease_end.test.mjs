@@ -25,6 +25,16 @@ describe('ending a lease', () => {
     const audited = (action, { json: { queue } }) => far.instance.log('worker').split('\n')
         .filter((line) => line.includes(queue)).map((line) => JSON.parse(line)).find((line) => line.message === action && line.outcome === 'done');
 
+    it("shows a lease's id in a group's reports only to a caller who may ack", async () => {
+        const { leaseId } = await leased();
+        for (const target of ['g', 'lagging?minLagSeconds=0']) {
+            for (const [role, shown] of [['read-only', false], ['read-write', true]]) {
+                const { status, text } = await far.queen.get(`/api/v1/consumer-groups/${target}`, await as(role));
+                assert.deepEqual([status, text.includes(leaseId)], [200, shown], `${role} reads ${target}`);
+            }
+        }
+    });
+
     it('says what it would redeliver, and then does', async () => {
         const batch = await leased();
         await batch.ack([['a', 'completed']]);

@@ -1,0 +1,112 @@
+// A dead letter by request takes the message that fails, also from the middle of a batch.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { ackNext, idsOf } from '../../lib/next.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
+import { finish } from '../ctl/program.mjs';
+
+const IDS = Array.from({ length: 10 }, (_, offset) => `m${offset}`);
+const GROUP = { consumerGroup: 'g', subscriptionMode: 'all', batch: 10 };
+const ERROR = 'card declined\n  at charge()';
+
+describe('setting aside a message that fails in the middle of its batch', () => {
+    const c = useQueen();
+
+    async function failing(id = 'm4', { options = {}, parameters = {}, delivered = IDS, error = ERROR } = {}) {
+        const queue = unique();
+        await c.queen.configure(queue, { retryLimit: 100, ...options });
+        for (const part of [IDS.slice(0, 3), IDS.slice(3)]) await c.queen.push(queue, part, 'p');
+        const batch = await c.queen.take(queue, delivered, { ...GROUP, ...parameters });
+        await batch.ack([[id, 'failed', error ?? undefined]]);
+        const setAside = (message, body) => c.queen.post(`/api/v1/messages/${batch.partitionId}/${message}/dlq?counts=true`, { consumerGroup: 'g', ...body });
+        return { queue, setAside };
+    }
+    const letters = async (queue) => (await c.queen.dlq({ queue })).json.messages.map((letter) => [letter.transactionId, letter.errorMessage]);
+    const why = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json;
+
+    /* Consumes all that is left, and returns the ids. `next` lets each ack pop. */
+    async function drain(queue, parameters, next = false) {
+        const received = [], pop = async () => {
+            const answer = await c.queen.pop(queue, { ...GROUP, ...parameters });
+            return answer.status === 200 ? answer.json : null;
+        };
+        let popped = await pop();
+        while (popped?.messages.length > 0 && received.length <= IDS.length) {
+            received.push(...idsOf(popped));
+            const answer = parameters?.autoAck ? null : await ackNext(c.queen, popped, next ? { queue, batch: 1 } : undefined, { status: 'completed' });
+            popped = answer?.json.next?.messages.length > 0 ? answer.json.next : await pop();
+        }
+        return received;
+    }
+    const without = (...ids) => IDS.filter((id) => !ids.includes(id));
+
+    for (const [name, parameters, next] of [
+        ['batches', {}], ['single pops', { batch: 1 }], ['batches of two', { batch: 2 }], ['autoAck', { autoAck: true }], ['acks that pop', { batch: 1 }, true],
+    ]) {
+        it(`keeps its error, and delivers all others in order to ${name}`, async () => {
+            const { queue, setAside } = await failing();
+            const { head, failing: message } = (await why(queue)).partitions[0];
+            assert.deepEqual([head.transactionId, message?.transactionId, message?.offset, message?.data], ['m0', 'm4', 4, { t: 'm4' }]);
+            const answer = await setAside('m4');
+            assert.deepEqual([answer.status, answer.json.skipped, answer.json.redelivered], [200, 1, 0], answer.text);
+            assert.equal((await setAside('m4')).status, 409);
+            assert.deepEqual(await drain(queue, parameters, next), without('m4'));
+            assert.deepEqual([await letters(queue), (await why(queue)).pending], [[['m4', ERROR]], 0]);
+        });
+    }
+
+    it('refuses a message that is neither next nor failing', async () => {
+        const { setAside } = await failing();
+        assert.deepEqual([(await setAside('m3')).status, (await setAside('m5')).status], [409, 409]);
+    });
+
+    it('ends a lease only on request, and takes the last message or several', async () => {
+        const { queue, setAside } = await failing('m9');
+        await c.queen.take(queue, IDS, GROUP);
+        assert.equal((await setAside('m9')).status, 409);
+        assert.equal((await setAside('m9', { endLease: true, error: 'by hand' })).json.redelivered, 9);
+        await (await c.queen.take(queue, without('m9'), GROUP)).ack([['m2', 'failed']]);
+        assert.equal((await setAside('m2')).status, 200);
+        assert.deepEqual(await drain(queue), without('m2', 'm9'));
+        assert.deepEqual([await letters(queue), (await why(queue)).pending], [[['m2', 'Moved to the dead-letter queue by request'], ['m9', 'by hand']], 0]);
+    });
+
+    it('delivers it once after a replay or a seek that comes before the cursor has passed it', async () => {
+        for (const undo of [
+            (queue) => c.queen.post('/api/v1/dlq/replay', { queue }),
+            (queue) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/partitions/p/seek`, { offset: 0 }),
+        ]) {
+            const { queue, setAside } = await failing();
+            assert.equal((await setAside('m4')).status, 200);
+            assert.equal((await undo(queue)).status, 200);
+            assert.deepEqual((await drain(queue)).sort(), IDS);
+        }
+    });
+
+    it('passes the older messages of a group that conflates', async () => {
+        const { queue, setAside } = await failing('m9', { parameters: { conflation: true }, delivered: ['m9'] });
+        assert.equal((await setAside('m9')).status, 200);
+        assert.deepEqual([await drain(queue, { conflation: true }), await letters(queue)], [[], [['m9', ERROR]]]);
+    });
+
+    it('keeps the error of a message at the head, and of a job', async () => {
+        const { queue, setAside } = await failing('m0');
+        await setAside('m0');
+        const jobs = unique();
+        await c.queen.configure(jobs, { leaseScope: 'message' });
+        await c.queen.push(jobs, ['job']);
+        const batch = await c.queen.take(jobs, ['job']);
+        await batch.ack([['job', 'failed', ERROR]]);
+        await c.queen.post(`/api/v1/messages/${batch.messages[0].partitionId}/job/dlq`, {});
+        assert.deepEqual([await letters(queue), await letters(jobs)], [[['m0', ERROR]], [['job', ERROR]]]);
+    });
+
+    it('is what queenctl why suggests and dlq add does', async () => {
+        const { queue } = await failing();
+        assert.match((await finish(c, ['why', queue])).out, /failing: +offset 4, transaction m4\n[^]*skip it: +queenctl dlq add/);
+        const { err } = await finish(c, ['dlq', 'add', queue, '--group', 'g', '--partition', 'p', '--yes']);
+        assert.match(err, /offset 4, transaction m4/);
+        assert.doesNotMatch(err, /wrong message/);
+        assert.deepEqual([await letters(queue), await drain(queue)], [[['m4', ERROR]], without('m4')]);
+    });
+});

@@ -1,0 +1,80 @@
+// What a message's detail, the list and a search say after skips, failures and deletions.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { query, unique, useQueen } from '../../lib/queen.mjs';
+import { search } from '../../lib/search.mjs';
+import { finish } from '../ctl/program.mjs';
+
+const group = (consumerGroup) => ({ consumerGroup, subscriptionMode: 'all', batch: 10 });
+
+describe('the state of a message', () => {
+    const c = useQueen();
+    const detail = ({ partitionId, transactionId, offset }) => c.queen.get(`/api/v1/messages/${partitionId}/${transactionId}${query({ offset })}`);
+    const listed = async (queue, status) => (await c.queen.get(`/api/v1/messages${query({ queue, status })}`)).json.messages.map((message) => message.transactionId);
+
+    it('is not consumed in a group that skipped it, buried it or retries it', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        await (await c.queen.take(queue, ['a'], group('completes'))).complete();
+        await (await c.queen.take(queue, ['a'], group('buries'))).ack([['a', 'dlq', 'no']]);
+        await (await c.queen.take(queue, ['a'], group('fails'))).ack([['a', 'failed']]);
+        const { partitionId } = await c.queen.take(queue, ['a'], group('seeks'));
+        await c.queen.post(`/api/v1/consumer-groups/seeks/queues/${queue}/seek`, { toEnd: true });
+        const { consumerGroups } = (await detail({ partitionId, transactionId: 'a' })).json;
+        assert.deepEqual(consumerGroups.map(({ name, consumed, state }) => [name, consumed, state]),
+            [['buries', false, 'dead_letter'], ['completes', true, undefined], ['fails', false, 'retrying'], ['seeks', false, 'skipped']]);
+    });
+
+    it('is retrying while it waits for a retry in order', async () => {
+        const queue = unique(), ids = ['a', 'b', 'c'];
+        await c.queen.push(queue, ids);
+        const batch = await c.queen.take(queue, ids, group('g'));
+        await batch.ack([['b', 'failed']]);
+        assert.deepEqual([await listed(queue, 'retrying'), await listed(queue, 'pending')], [['b'], ['c', 'a']]);
+        assert.equal((await detail({ partitionId: batch.partitionId, transactionId: 'b' })).json.status, 'retrying');
+        const again = await c.queen.take(queue, ids, group('g'));
+        assert.deepEqual([await listed(queue, 'retrying'), await listed(queue, 'processing')], [[], ['c', 'b', 'a']]);
+        await again.complete();
+        assert.deepEqual(await listed(queue, 'retrying'), []);
+    });
+
+    for (const [kind, options] of [['an ordered queue', {}], ['a job queue', { leaseScope: 'message' }]]) {
+        for (const [event, { clears, replay }] of Object.entries({
+            'a clear': { clears: true },
+            'a failed replay under a new id': { replay: { onlyFailedGroup: true, keepId: false } },
+            'a clear and a failed replay': { clears: true, replay: {} },
+        })) {
+            it(`is at its dead letter's address after ${event}, in ${kind}`, async () => {
+                const queue = unique();
+                async function bury() {
+                    const { messages: [{ transactionId, partitionId }], leaseId } = (await c.queen.pop(queue)).json;
+                    await c.queen.ack({ transactionId, partitionId, leaseId, status: 'dlq', error: 'no' });
+                    return (await c.queen.dlq({ queue })).json.messages[0];
+                }
+                await c.queen.configure(queue, options);
+                await c.queen.push(queue, ['a']);
+                let letter = await bury();
+                if (clears) await c.queen.request('DELETE', `/api/v1/queues/${queue}/clear`);
+                if (replay) {
+                    await c.queen.post(`/api/v1/dlq/${letter.id}/replay`, replay);
+                    letter = await bury();
+                }
+                for (const offset of [letter.offset, undefined]) {
+                    const { status, json } = await detail({ ...letter, offset });
+                    assert.deepEqual([status, json.transactionId, json.status, json.data, json.errorMessage], [200, letter.transactionId, 'dead_letter', { t: 'a' }, 'no']);
+                }
+                assert.equal((await detail({ ...letter, transactionId: 'other' })).status, 404);
+            });
+        }
+    }
+
+    it('is found by its message id, and by an id with spaces around it', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', ' b ', 'c']);
+        const [{ id }] = (await c.queen.take(queue, ['a'], { batch: 1 })).messages;
+        for (const [transactionId, expected] of [[id, ['a']], [` ${id.toUpperCase()}\n`, ['a']], ['\tc ', ['c']], [' b ', [' b ']], [' ', []]]) {
+            assert.deepEqual((await search(c.queen, { queue, transactionId })).ids, expected, transactionId);
+        }
+        assert.match((await finish(c, ['search', queue, '--transaction-id', ` ${id}`, '--json'], { warns: true })).out, /"transactionId":"a"/);
+    });
+});
