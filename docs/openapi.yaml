@@ -3166,7 +3166,7 @@ paths:
       operationId: getMessage
       summary: Show a message
       description: |
-        `lastErrors` is present only while some group is retrying the message.
+        `lastErrors` is present only while some group is retrying the message. A dead letter stands for a message that the log does not have.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -3228,7 +3228,7 @@ paths:
                         consumed: {type: boolean}
                         reader: {$ref: '#/components/schemas/GroupReader'}
                         ownOptions: {$ref: '#/components/schemas/GroupOptions', description: They override queueConfig.}
-                        state: {type: string, enum: [ready, running, retrying, cancelled], description: Present if the group has it open or cancelled as a job or retry.}
+                        state: {type: string, enum: [ready, running, retrying, cancelled, skipped, dead_letter], description: 'Absent if the group has completed it, or has it pending or leased in order.'}
                         attempts: {type: integer}
                         lastError: {type: string}
                         nextRetryAt: {type: string, format: date-time}
