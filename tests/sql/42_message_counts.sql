@@ -16,7 +16,7 @@ select is(
           and prosrc !~ '\mcompleted = '
         order by 1),
     '{job_cursor_settle_v1,job_nack_open_v1,job_pop_one_v2,log_push_lease_v1,log_unreadable_v2,
-      message_dead_letter_v3}',
+      message_dead_letter_v3,set_aside_pass_v1}',
     'whatever moves a cursor counts its completions, but for those that make none');
 
 select pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.pop('q', 'w') \g /dev/null

@@ -198,7 +198,7 @@ describe('a seek to an offset', { concurrency: 4 }, () => {
     it('is made by queenctl, which first says what it repeats or skips', async () => {
         const queue = await consumed(), words = ['seek', queue, '-g', 'g', '-p', 'p'];
         assert.match((await finish(c, [...words, '--offset', '5', '--dry-run'])).err, /Messages to skip: 0\. To deliver again: 5\./);
-        assert.equal((await finish(c, [...words, '--offset', '5', '--yes'])).out, 'Cursors moved: 1.\n');
+        assert.equal((await finish(c, [...words, '--offset', '5', '--yes'])).out, 'Cursors moved: 1. Messages skipped: 0. Delivered again: 5.\n');
         const { out, err } = await finish(c, [...words, '--offset', '8', '--yes', '--json']);
         assert.match(err, /Messages to skip: 3\. To deliver again: 0\./);
         assert.equal(JSON.parse(out).targetOffset, 8);

@@ -9,7 +9,8 @@ const NO_EXPIRIES = { head: null, count: 0, alone: 0, singlyUntil: 0, reprieves:
 export function countMoves(cursors, targetOf) {
     const distances = cursors.map((cursor) => targetOf(cursor) - Math.min(cursor.head, cursor.log.end));
     const sum = (sign) => distances.reduce((total, distance) => total + Math.max(sign * distance, 0), 0);
-    return { skipped: sum(1), redelivered: sum(-1) };
+    const leased = cursors.reduce((total, cursor, i) => total + Math.max(cursor.leasedCount - Math.max(distances[i], 0), 0), 0);
+    return { skipped: sum(1), redelivered: sum(-1) + leased };
 }
 
 export class Cursor {
