@@ -151,7 +151,7 @@ describe('a seek to an offset', { concurrency: 4 }, () => {
         const { messages } = await c.queen.take(queue, TEN, { ...G, ...wide(10) });
         const status = ({ offset }) => ([2, 7].includes(offset) ? 'failed' : 'completed');
         for (const job of messages.slice(0, 9)) await c.queen.ack(ackOf(job, status(job)));
-        await seek(queue, 5, { redelivered: 3, leases: 1, partition: 'Default' }); // 7 and 9 were still open
+        await seek(queue, 5, { redelivered: 4, leases: 1, partition: 'Default' }); // of the open 7 and 9, only the leased one counts
         assert.deepEqual(await drain(queue), range(5, 10));
         assert.equal((await c.queen.get(`/api/v1/jobs/${queue}/m2`)).json.state, 'retrying');
     });
