@@ -414,7 +414,7 @@ create table queen.log_consumers (
     released_head bigint,
     renewed_at timestamptz,                          -- the last renewal by request, which may be of an earlier lease
     completed bigint not null default 0,             -- messages that its moves have completed (functions/status/README.md)
-    set_aside int8multirange,                        -- dead letters by request that lie ahead of committed; claims pass them
+    set_aside int8multirange,                        -- dead letters by request ahead of committed
     primary key (partition_id, consumer_group, generation)
 );
 

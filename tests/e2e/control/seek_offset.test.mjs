@@ -123,7 +123,7 @@ describe('a seek to an offset', { concurrency: 4 }, () => {
         const queue = await consumed();
         await seek(queue, 4, { redelivered: 6 });
         const batch = await c.queen.take(queue, TEN.slice(4, 8), { ...G, batch: 4 });
-        await seek(queue, 6, { skipped: 2, leases: 1 });
+        await seek(queue, 6, { skipped: 2, redelivered: 2, leases: 1 });
         assert.equal((await batch.ack([['m7', 'completed']]))[0].error, ERROR_LEASE);
         assert.deepEqual(await drain(queue), range(6, 10));
     });
