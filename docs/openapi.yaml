@@ -2338,6 +2338,7 @@ paths:
                       type: object
                       properties:
                         noWorker: {type: boolean, description: Present if the finding no_worker applied when the counts were measured.}
+                        pausedBy: {$ref: '#/components/schemas/PausedBy'}
                         trouble:
                           type: array
                           description: Only with sort=trouble, the most urgent first. dead and failing are current, like errors. The others are as old as the counts.
@@ -2356,6 +2357,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/queue'
         - {name: timerKey, in: query, description: A whole key., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
+        - {name: retries, in: query, description: List the waiting retries too., schema: {type: boolean, default: true}}
         - {name: afterQueue, in: query, description: The queue of the previous page's last timer., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - {name: afterKey, in: query, description: That timer's key., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
         - $ref: '#/components/parameters/limit'
@@ -3123,6 +3125,7 @@ paths:
                             state: {type: string, enum: [scheduled, held, cancelled]}
                             runAt: {type: [string, 'null'], format: date-time}
                             isJob: {type: boolean, description: 'Its queue is a job queue, so the job routes show it.'}
+                            cancelledId: {$ref: '#/components/schemas/CancelledId'}
                             timerKey: {type: string, description: Absent once it is cancelled.}
                             consumerGroup: {type: string, description: Present if it is a replay for one group.}
                         data: {}
@@ -3469,7 +3472,7 @@ paths:
                       properties:
                         queue: {type: string}
                         reason: {type: string, description: 'With groupBy=cause, an example.'}
-                        cause: {type: string, description: 'With groupBy=cause: the first line of the error, or the exception of a Python traceback, cut to 120 characters. <*> stands for each e-mail address and each word that holds a digit, except HTTP statuses, exit codes, signals and names of exceptions.'}
+                        cause: {type: string, description: 'With groupBy=cause: the first line of the error that is not blank, or the exception of a Python traceback, cut to 120 characters. <*> stands for each e-mail address and each word that holds a digit, except HTTP statuses, exit codes, signals and names of exceptions.'}
                         variants: {type: integer, description: 'With groupBy=cause: the number of different such lines.'}
                         count: {type: integer}
                         firstFailedAt: {type: string, format: date-time}
@@ -3754,7 +3757,7 @@ paths:
                 state: {type: string, enum: [scheduled, held, ready, retrying, dead]}
                 consumerGroup: {$ref: '#/components/schemas/Name'}
                 dryRun: {type: boolean}
-                cause: {type: string, description: 'Runs only the dead jobs with this cause, as `GET /api/v1/dlq/reasons?groupBy=cause` shows it. It needs the state dead.'}
+                cause: {type: string, description: 'Changes only the jobs with this cause, as `GET /api/v1/dlq/reasons?groupBy=cause` shows it. It needs the state dead or retrying.'}
                 cutoff: {type: integer, format: int64, minimum: -1, description: 'From the answer of a dry run for this state. Jobs pushed since then are left alone. It is refused in a dry run, and for dead jobs.'}
       responses:
         '200':
@@ -3792,6 +3795,7 @@ paths:
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'
         - {name: offset, in: query, description: The offset of the job., schema: {$ref: '#/components/schemas/JobOffset'}}
+        - {name: cancelledId, in: query, description: Instead of offset., schema: {$ref: '#/components/schemas/CancelledId'}}
         - {name: wait, in: query, description: 'Answer once the job is completed, dead or cancelled, or at the timeout. The job need not exist yet.', schema: {type: boolean, default: false}}
         - $ref: '#/components/parameters/timeout'
       responses:
@@ -7094,6 +7098,9 @@ components:
         cooldownSeconds: {type: number}
         after: {type: string, enum: [completed, ended]}
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
+        inCooldown: {type: boolean, description: Present if the place that it waits for is taken only by a cooldown.}
+    PausedBy: {type: string, enum: [queue, group], description: Present for waiting jobs while their queue or group is paused.}
+    CancelledId: {type: string, format: uuid, description: 'Of a job that was cancelled before it had an offset. It selects that job, also after its id was used again.'}
     FlowState: {type: string, enum: [scheduled, held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
     Consumer:
@@ -7134,6 +7141,8 @@ components:
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
         retriesLeft: {type: [integer, 'null'], description: 'Of a running job. At 0, a failure is final.'}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
+        pausedBy: {$ref: '#/components/schemas/PausedBy'}
+        cancelledId: {$ref: '#/components/schemas/CancelledId'}
         flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
         createdAt: {$ref: '#/components/schemas/JobTime'}
@@ -7187,6 +7196,8 @@ components:
         durationMs: {type: [integer, 'null'], description: Of the last attempt of a job that has ended.}
         retriesLeft: {type: [integer, 'null'], description: 'Of a running job. At 0, a failure is final.'}
         canCancel: {type: boolean, description: 'Whether it can be cancelled. A running job needs running=true.'}
+        pausedBy: {$ref: '#/components/schemas/PausedBy'}
+        cancelledId: {$ref: '#/components/schemas/CancelledId'}
         flow: {$ref: '#/components/schemas/JobFlow'}
         dlqId: {type: [string, 'null'], format: uuid}
     JobChoice:

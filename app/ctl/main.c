@@ -176,6 +176,7 @@ static const struct command commands[] = {
      "In a command of queenctl work, jobs progress VALUE reports a percentage, JSON or text.\n"
      "run makes a scheduled, held or retrying job ready now, and replays a dead one.\n"
      "run --cause TEXT replays the dead jobs with a cause that dlq reasons shows.\n"
+     "With --state retrying, run and cancel change the retrying jobs with that cause.\n"
      "move QUEUE ID... gives waiting jobs another time: --delay 10m or --at TIME.\n"
      "run and cancel take --dry-run and --yes, and --state instead of ids for all such jobs.\n"
      "A queue with several consumer groups needs --group GROUP, except for show.",

@@ -14,6 +14,10 @@ select is(queen.dlq_cause_v1(error), cause, cause) from (values
     (E'exit code 1: Traceback (most recent call last):\n  File "a.py"\nKeyError: 7\n\nDuring handling\n\n'
       'Traceback (most recent call last):\n  File "b.py"\nshop.Declined: card 12\nmore', 'exit code 1: shop.Declined: card <*>'),
     (E'Traceback (most recent call last):\n  File "cut', 'Traceback (most recent call last):'),
+    (E'\r\n\n  disk full\nmore', 'disk full'),
+    (E'Error: \nInvalid call\n    at f (a.js:1:2)', 'Error: Invalid call'),
+    (E'TypeError: \n    at f (a.js:1:2)', 'TypeError:'),
+    (E'\nTraceback (most recent call last):\n  File "a.py"\nOSError: \n\nno route', 'OSError: no route'),
     (null, '(no reason)')) as v (error, cause);
 
 select * from finish();

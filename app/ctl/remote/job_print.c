@@ -51,6 +51,8 @@ static const char *job_wait_text(struct arena *arena, struct json_value job)
     const char *cause = answer_text(arena, job, "flow.waitsFor");
     if (strcmp(cause, "failure") == 0)
         return "blocked by a failure";
+    if (answer_is_true(job, "flow.inCooldown"))
+        return "waits for a cooldown";
     return strcmp(cause, "jobs") == 0 ? "waits for other jobs" : "waits for a place";
 }
 
@@ -109,6 +111,7 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
     struct json_value job, rows;
     bool has_flows = false;
     bool has_workers = false;
+    const char *paused = NULL;
     if (answer_get(page, "counts").type == JSON_OBJECT)
         job_print_counts(arena, page, one_partition ? "Jobs of all partitions" : "Jobs");
     buf_putc(&text, '[');
@@ -116,6 +119,8 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
         buf_printf(&text, "%s{\"when\":", text.n > 1 ? "," : "");
         json_write_string(&text, slice_of(job_when(arena, job)));
         has_flows |= answer_has(job, "flow");
+        if (answer_has(job, "pausedBy"))
+            paused = answer_text(arena, job, "pausedBy");
         bool ran = answer_has(job, "durationMs");
         buf_printf(&text, ",\"ran\":\"%s\"",
                    ran ? job_duration(arena, answer_int(job, "durationMs")) : "");
@@ -125,6 +130,8 @@ void job_print_page(struct arena *arena, struct json_value page, bool one_partit
         buf_printf(&text, ",\"job\":%.*s}", SLICE_WHOLE(job.raw));
     }
     buf_putc(&text, ']');
+    if (paused != NULL)
+        terminal_note("The %s is paused, so no job starts.", paused);
     struct column columns[sizeof job_columns / sizeof *job_columns] = {0}, *next = columns;
     for (const struct column *column = job_columns; column->title != NULL; column++)
         if ((strcmp(column->title, "PARTITION") != 0 || answer_is_true(page, "hasPartitions")) &&
@@ -187,6 +194,8 @@ void job_print_state(struct arena *arena, struct json_value status)
         terminal_print("  reason:   %s", answer_text(arena, status, "reason"));
     if (answer_has(status, "flow.waitsFor"))
         terminal_print("  reason:   %s", job_wait_text(arena, status));
+    if (answer_has(status, "pausedBy"))
+        terminal_print("  paused:   its %s", answer_text(arena, status, "pausedBy"));
     if (answer_int(status, "attempts") > 0)
         terminal_print("  attempts: %lld", answer_int(status, "attempts"));
     bool completed = strcmp(state, "completed") == 0; /* other ends have a time of their own */

@@ -234,9 +234,15 @@ static struct json_object *jobs_shown(struct json_value dry_run)
     return body;
 }
 
-static bool jobs_change_state(struct client *client, const struct options *options,
+static bool jobs_change_state(struct client *client, const struct options *given,
                               const char *action, const char *done)
 {
+    struct options selection = *given;
+    const struct options *options = &selection;
+    if (options->value[OPT_CAUSE] != NULL && options->argument_count > 0)
+        return client_wrong_usage(client, "give either job ids or --cause");
+    if (options->value[OPT_CAUSE] != NULL && options->value[OPT_STATE] == NULL)
+        selection.value[OPT_STATE] = strcmp(action, "run") == 0 ? "dead" : "retrying";
     const char *state = options->value[OPT_STATE];
     if (options->argument_count > 0 || state == NULL)
         return client_wrong_usage(client, "give either job ids or --state");
@@ -271,20 +277,14 @@ static bool jobs_change_state(struct client *client, const struct options *optio
 
 static bool jobs_are_named(const struct options *options)
 {
-    return options->argument_count > 0 && options->value[OPT_STATE] == NULL;
+    return options->argument_count > 0 && options->value[OPT_STATE] == NULL &&
+           options->value[OPT_CAUSE] == NULL;
 }
 
 bool command_jobs_run(struct client *client, const struct options *options)
 {
-    struct options selection = *options;
-    if (options->value[OPT_CAUSE] != NULL) {
-        if (options->argument_count > 0)
-            return client_wrong_usage(client, "give either job ids or --cause");
-        if (options->value[OPT_STATE] == NULL)
-            selection.value[OPT_STATE] = "dead";
-    }
     if (!jobs_are_named(options))
-        return jobs_change_state(client, &selection, "run", "Jobs made ready");
+        return jobs_change_state(client, options, "run", "Jobs made ready");
     return jobs_check_ids(client, options) && jobs_each(client, options, job_run);
 }
 

@@ -93,7 +93,7 @@ static const struct remote {
     {"jobs",
      "cancel",
      command_jobs_cancel,
-     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(RUNNING)}}},
+     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(RUNNING), OPT(CAUSE)}}},
     {"jobs",
      "move",
      command_jobs_move,

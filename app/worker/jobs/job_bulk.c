@@ -16,8 +16,8 @@ enum { PLAN_JOBS, PLAN_SKIPPED, PLAN_CUTOFF };
 
 PG_STATEMENT(step_statement, "job_step",
              "select changed, fired, id, number, p_began"
-             " from queen.job_step_v1($3, $1, $2, $4, $5, $6, $7)",
-             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_INT8);
+             " from queen.job_step_v1($3, $1, $2, $4, $5, $6, $7, $8)",
+             PG_UUID, PG_TEXT, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_INT8, PG_TEXT);
 enum { STEP_CHANGED, STEP_FIRED, STEP_ID, STEP_NUMBER, STEP_BEGAN };
 
 struct job_bulk {
@@ -74,6 +74,7 @@ static void step_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     }
     pg_param_int8(params, bulk->cutoff);
+    pg_param_text(params, bulk->call.cause);
 }
 
 static int step_render(struct admin_call *admin, const PGresult *r, struct buf *body)
@@ -142,8 +143,9 @@ static bool bulk_check(const struct job_bulk *bulk, struct err *err)
     const char *third = run ? "dead" : "ready";
     if (!run && !slice_is(bulk->action, "cancel"))
         return err_set(err, "action must be run or cancel");
-    if (bulk->call.cause.n > 0 && !slice_is(bulk->state, "dead"))
-        return err_set(err, "cause needs the state dead");
+    if (bulk->call.cause.n > 0 && !slice_is(bulk->state, "dead") &&
+        !slice_is(bulk->state, "retrying"))
+        return err_set(err, "cause needs the state dead or retrying");
     if (bulk->cutoff < -1)
         return err_set(err, "cutoff must be the number that a dry run has answered");
     if (bulk->cutoff != INT64_MAX && (bulk->dry_run || slice_is(bulk->state, "dead")))

@@ -12,7 +12,7 @@ struct job_call {
     struct admin_call admin;
     struct slice queue;       /* the stored name */
     struct slice asked_group; /* empty = the queue's only one */
-    struct slice cause;       /* of the dead jobs to replay; empty = any */
+    struct slice cause;       /* of the dead or retrying jobs to change; empty = any */
     /* Goes on once the members below are set. It returns what render() does. */
     int (*resolved)(struct job_call *call, struct buf *body);
     /* Takes over if the job may be in the outbox. NULL = the call gets 503 and a warning. */

@@ -158,7 +158,8 @@ static void pending_build(struct pg_job *job, struct pg_params *params)
 {
     const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
     struct slice id = find->transaction_id;
-    bool may_be_there = find->offset < 0 && utf8_valid(id) && memchr(id.p, '\0', id.n) == NULL;
+    bool may_be_there = find->offset < 0 && find->cancelled == NULL && utf8_valid(id) &&
+                        memchr(id.p, '\0', id.n) == NULL;
     pg_param_text(params, find->call.queue);
     pg_param_text(params, may_be_there ? id : SLICE_LITERAL(""));
     pg_param_text(params, find->partition);
@@ -202,6 +203,24 @@ static int64_t show_read_timeout(const struct settings *s)
     return wait ? input_clamp("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
 }
 
+/* False: refused and answered. */
+static bool show_read_cancelled(struct job_show *show, struct json_field field)
+{
+    struct job_find *find = &show->find;
+    struct slice text;
+    if (!job_call_read_text(&find->call, field, &text))
+        return false;
+    if (text.n == 0)
+        return true;
+    if (find->offset >= 0)
+        request_answer_error(find->call.admin.r, 400, "give either cancelledId or offset");
+    else if (!uuid_read(text, &show->id))
+        request_answer_error(find->call.admin.r, 400, "cancelledId must be a UUID");
+    else
+        find->cancelled = &show->id;
+    return find->cancelled != NULL;
+}
+
 void job_handle_get(const struct route_call *c)
 {
     struct job_show *show = arena_alloc(request_arena(c->r), sizeof *show);
@@ -210,10 +229,12 @@ void job_handle_get(const struct route_call *c)
         .began_ms = loop_now_ms(c->w->loop),
         .source = SLICE_LITERAL(""),
         .from = -1};
-    if (!job_find_init(&show->find, c, NULL, 0))
+    struct json_value unused;
+    const struct json_field cancelled = {"cancelledId", &unused};
+    if (!job_find_init(&show->find, c, &cancelled, 1) || !show_read_cancelled(show, cancelled))
         return;
     show->until_ms = show->began_ms + (uint64_t)show_read_timeout(&c->w->settings);
-    if (show->until_ms > show->began_ms)
+    if (show->until_ms > show->began_ms && show->find.cancelled == NULL)
         outbox_wait_run(&show->find.call.outbox, &show->find.call.admin, wait_start);
     else
         job_call_resolve(&show->find.call.admin);

@@ -31,6 +31,8 @@ static void timer_write(const PGresult *r, int row, struct buf *out)
     json_write_bool(out, pg_get_bool(r, row, ROW_IS_JOB));
     if (pg_get_int4(r, row, ROW_ROUND) == SEARCH_TIMERS_WAITING)
         listing_write_text(out, "timerKey", r, row, ROW_KEY);
+    else
+        listing_write_text(out, "cancelledId", r, row, ROW_KEY);
     if (!pg_is_null(r, row, ROW_GROUP))
         listing_write_text(out, "consumerGroup", r, row, ROW_GROUP);
     buf_putc(out, '}');

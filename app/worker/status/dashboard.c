@@ -9,8 +9,8 @@ PG_STATEMENT(attention_statement, "attention", "select queen.attention_v1($1, $2
              PG_INT4, PG_INT4, PG_INT4);
 
 PG_STATEMENT(timers_statement, "timers_of_queues",
-             "select queen.timers_list_v1($1, $2, $3, $4, $5)", PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT,
-             PG_INT4);
+             "select queen.timers_list_v1($1, $2, $3, $4, $5, $6 <> 0)", PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(leases_statement, "leases_list", "select queen.leases_list_v1($1, $2, $3)", PG_TEXT,
              PG_INT4, PG_INT4);
@@ -27,6 +27,7 @@ void dashboard_handle_timers(const struct route_call *c)
 {
     static const char *const names[] = {"queue", "timerKey", "afterQueue", "afterKey"};
     struct report *report = report_new(c->w, c->r, &timers_statement);
+    report_flag(report, "retries", true, 1);
     if (report_limit(report, DEFAULT_LIMIT, MAX_LIMIT, 0) &&
         report_query(report, names, sizeof names / sizeof *names, 0))
         report_start(report);

@@ -2,7 +2,7 @@
 -- none.
 --
 -- Parameters: p_state  of job_status_v1; p_message_id  counts only for a job without an offset
--- Tables:     flow_jobs (read)
+-- Tables:     flow_jobs, flow_keys (read)
 -- Locks:      none
 create or replace function queen.job_flow_v1(
     p_state text, p_message_id uuid, p_partition_id uuid, p_offset bigint
@@ -39,6 +39,14 @@ begin
                     when v_job.after is null then 'place'
                     when queen.flow_is_blocked_v1(v_job) then 'failure'
                     else 'jobs'
+                end,
+                'inCooldown', case
+                    when p_state = 'held' and v_job.after is null
+                        then (
+                            select true
+                            from queen.flow_key_v1(v_job.key) as counts
+                            where counts.cooling > 0 and counts.open < v_job.concurrency
+                        )
                 end)));
 end
 $$;

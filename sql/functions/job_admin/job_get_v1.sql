@@ -10,7 +10,7 @@
 --             job_history_v1
 --             result, progress  as stored; the others of job_message_v1, but a record has the
 --             caller's txn
--- Tables:     those of the functions called
+-- Tables:     cancelled_timers (read), those of the functions called
 -- Locks:      none
 create or replace function queen.job_get_v1(
     p_queue_id uuid,
@@ -57,10 +57,15 @@ begin
         into source, id, number
         from queen.job_locate_v1(
             c_group, p_txn, p_key, p_hash, p_partition, p_offset, p_scanned) as place;
+    elsif p_offset is null then
+        select 'cancelled', p_found, 0
+        into source, id, number
+        from queen.cancelled_timers timer
+        where timer.queue_id = p_queue_id
+          and timer.message_id = p_found
+          and (timer.hash = p_hash and p_partition in ('', timer.partition)) is true;
     else
-        select case when p_offset is null then 'cancelled' else 'log' end,
-               p_found, coalesce(p_offset, 0)
-        into source, id, number;
+        select 'log', p_found, p_offset into source, id, number;
     end if;
 
     -- 2. Ask the worker to search the segments, or return the job with its state in every group,

@@ -1,7 +1,7 @@
 -- job_json_v1: job_status_v1 as the routes show it; NULL = the job is gone.
 --
--- Tables:     job_attempts, those of job_status_v1, job_worker_v1, job_flow_v1 and
---             dlq_payload_expired_v1 (read)
+-- Tables:     job_attempts, those of job_status_v1, job_worker_v1, job_flow_v1,
+--             job_paused_by_v1 and dlq_payload_expired_v1 (read)
 -- Locks:      none
 create or replace function queen.job_json_v1(
     p_group queen.log_groups, p_source text, p_id uuid, p_number bigint, p_now timestamptz
@@ -16,6 +16,10 @@ begin
                 row_to_json(j), queen.job_flow_v1(s.state, p_id, s.partition_id, s."offset")),
             case
                 when s.state = 'running' then queen.job_worker_v1(p_group, p_id, p_number)
+                when s.state in ('scheduled', 'held', 'ready', 'retrying')
+                    then queen.job_paused_by_v1(p_group.queue_id, p_group.consumer_group)
+                when s.state = 'cancelled' and s."offset" is null
+                    then json_build_object('cancelledId', p_id)
                 when queen.dlq_payload_expired_v1(s.letter_id)
                     then json_build_object('payloadExpired', true)
             end)

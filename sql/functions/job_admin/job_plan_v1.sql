@@ -1,6 +1,6 @@
 -- job_plan_v1: what cancelling or running all jobs in a state would do.
 --
--- Parameters: p_cause  of dlq_cause_v1, for dead jobs; '' = all
+-- Parameters: p_cause  of dlq_cause_v1, for dead or retrying jobs; '' = all
 -- Returns:    jobs  how many it would change
 --             skipped  the others: dead letters without a payload, ready messages that the group
 --                 reads in order, or jobs that delayedProcessing holds and that the action cannot
@@ -43,6 +43,8 @@ begin
     elsif p_state = 'held' then
         jobs := queen.job_held_v1(
             (select q.name from queen.queues q where q.id = p_queue_id), null);
+    elsif p_state = 'retrying' and p_cause <> '' then
+        jobs := queen.job_retries_by_cause_v1(c_group, p_cause, c_now);
     elsif p_state = 'retrying' then
         jobs := (queen.job_counts_v1(p_queue_id, p_group)).retrying;
     elsif p_state = 'dead' and p_cause <> '' then

@@ -4,6 +4,7 @@
 -- Parameters: p_action .. p_state  as of job_change_v1; p_id, p_number  where the step before has
 --                 ended; NULL = none
 --             p_began  of job_cutoff_v1, at a dry run or the first step; NULL = now
+--             p_cause  of dlq_cause_v1, for retrying jobs; '' = all
 -- Returns:    changed, fired  as of job_change_v1
 --             id, number  where it has ended; NULL = it was the last
 -- Algorithm:  the places are read without a lock, and at most 1,000 are changed. What is pushed
@@ -18,6 +19,7 @@ create or replace function queen.job_step_v1(
     p_id uuid,
     p_number bigint,
     inout p_began bigint,
+    p_cause text default '',
     out changed bigint,
     out fired bigint,
     out id uuid,
@@ -81,8 +83,16 @@ begin
                     select timer.created_at <= queen.job_time_v1(p_began)
                     from queen.job_timer_v1(p_queue_id, place.id, place.number) as timer
                 )
-            when place.id = c_jobs then place.number <= v_last
-            when p_state = 'retrying' then true
+            when place.id = c_jobs and (place.number <= v_last) is not true then false
+            when p_cause <> ''
+                then (
+                    select error is not null and queen.dlq_cause_v1(error) = p_cause
+                    from queen.log_cursor_v1(place.id, p_group) as consumer
+                    left join queen.job_row_v1(v_group.id, place.id, place.number) as job on true
+                    cross join queen.job_retry_error_v1(
+                        job, consumer.last_error, place.number) as error
+                )
+            when place.id = c_jobs or p_state = 'retrying' then true
             else exists (select from queen.job_row_v1(v_group.id, place.id, place.number))
         end as wanted
         offset 0

@@ -7,8 +7,8 @@
 --             fired  timers of the queue that this call has fired. The keeper fires any others.
 -- Algorithm:  a cancelled timer is kept for reports. Its id is free again, except as of
 --             flow_jobs_drop_v1.
--- Tables:     log_timers (update, delete), flow_jobs (update), cancelled_timers (insert), queues
---             (read), those of log_timers_fire_v2
+-- Tables:     log_timers (update, delete), flow_jobs (update), queues (read), those of
+--             timers_cancelled_keep_v1 and log_timers_fire_v2
 -- Locks, in order: log_timers ascending by key; the queue KEY SHARE, or those of log_timers_fire_v2
 create or replace function queen.job_timers_change_v1(
     p_action text,
@@ -27,6 +27,7 @@ declare
     v_timer record;
     v_now timestamptz;
     v_in_flows uuid[];
+    v_cancelled queen.log_timers[];
 begin
     select * into v_queue from queen.queues q where q.id = p_queue_id;
     select array_agg(t.tid order by k.ord), array_agg(k.id) filter (where t.in_flow)
@@ -49,14 +50,11 @@ begin
     fired := 0;
     v_now := clock_timestamp();
     if p_action = 'cancel' then
-        with removed as (delete from queen.log_timers t where t.ctid = any (v_tids) returning t.*)
-        insert into queen.cancelled_timers (
-            queue_id, message_id, hash, partition, blob, created_at, cancelled_at, kept_until)
-        select p_queue_id, r.message_id, r.hash, r.partition, r.blob, r.created_at, v_now,
-               v_now + queen.job_cancel_kept_v1(v_queue)
-        from removed r
-        on conflict
-        do nothing;
+        with removed as (
+            delete from queen.log_timers t where t.ctid = any (v_tids) returning t as timer
+        )
+        select array_agg(removed.timer) into v_cancelled from removed;
+        perform queen.timers_cancelled_keep_v1(v_cancelled);
         perform queen.flow_jobs_drop_v1(v_in_flows);
     elsif changed > 0 then
         for v_timer in

@@ -32,7 +32,7 @@ as $$
         from queen.stats s, jsonb_array_elements(s.value -> 'flows') as e
         where s.topic = 'jobs' and (e.value ->> 'blocked')::bigint > 0
     ), groups as (
-        select q.name, g.consumer_group, m.counts, m.mark,
+        select q.id, q.name, g.consumer_group, m.counts, m.mark,
                (m.counts ->> 'ready')::bigint + (m.counts ->> 'running')::bigint
                    + (m.counts ->> 'retrying')::bigint
                    + coalesce((m.counts ->> 'held')::bigint, 0) as open_jobs,
@@ -57,7 +57,7 @@ as $$
                    'queue', queen.name_plain_v1(g.name),
                    'consumerGroup', g.consumer_group,
                    'counts', g.counts) as entry,
-               g.mark,
+               g.id, g.consumer_group, g.mark,
                case
                    when g.trouble is not null then json_build_object('trouble', g.trouble)
                end as trouble,
@@ -81,7 +81,9 @@ as $$
     select json_build_object(
         'queues', coalesce(
             json_agg(
-                queen.json_extend_v1(queen.json_extend_v1(p.entry, p.mark), p.trouble)
+                queen.json_extend_v1(
+                    queen.json_extend_v1(queen.json_extend_v1(p.entry, p.mark), p.trouble),
+                    queen.job_paused_by_v1(p.id, p.consumer_group))
                 order by p.place),
             '[]'),
         'queuesTotal', (select count(*) from groups))

@@ -25,8 +25,9 @@
 --             or another call had it first, is too_late; one that is not there is absent.
 --             Pushes that follow each other in that order are stored as one batch, which ends before a key repeats.
 -- Tables:     log_timers (read, insert, update, delete), outbox, queues, system_state (read),
---             those of log_timers_push_v1 and retry_timer_change_v1
+--             those of log_timers_push_v1, retry_timer_change_v1 and timers_cancelled_keep_v1
 -- Locks, in order: log_timers rows ascending by (queue, timer_key). Only kv rows may be held before.
+--             Then the queues of cancelled jobs KEY SHARE.
 create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text[], p_keys text[],
                                                      p_partitions text[], p_delays_us bigint[],
                                                      p_txns bytea[], p_message_ids uuid[],
@@ -56,6 +57,7 @@ declare
     v_checked text; -- the last queue that was found to take flows
     v_timer queen.log_timers;
     v_in_flow boolean;
+    v_cancelled queen.log_timers[];
 begin
     if (cardinality(p_queues), cardinality(p_keys), cardinality(p_partitions), cardinality(p_delays_us),
         cardinality(p_txns), cardinality(p_message_ids), cardinality(p_hashes), cardinality(p_blobs))
@@ -156,16 +158,23 @@ begin
             perform queen.await_standby_v1();
             select true into v_seen from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key;
             delete from queen.log_timers t where t.queue = v_op.queue and t.timer_key = v_op.key
-            returning t.txn, t.in_flow, t.message_id into txn, v_in_flow, v_first;
+            returning t.* into v_timer;
+            txn := v_timer.txn;
             status := case when found then 'cancelled' when v_seen then 'too_late'
                            when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, null, null, null) else 'absent' end;
-            if v_in_flow then
-                perform queen.flow_jobs_drop_v1(array[v_first]);
+            if v_timer.message_id is not null then
+                v_cancelled := v_cancelled || v_timer;
+            end if;
+            if v_timer.in_flow then
+                perform queen.flow_jobs_drop_v1(array[v_timer.message_id]);
             end if;
         else
             raise exception 'QTIMER op %: unknown operation', ordinal - 1 using errcode = '22023';
         end if;
         return next;
     end loop;
+    if v_cancelled is not null then
+        perform queen.timers_cancelled_keep_v1(v_cancelled);
+    end if;
 end
 $$;

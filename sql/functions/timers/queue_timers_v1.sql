@@ -2,13 +2,14 @@
 --
 -- Parameters: p_key    only this one; '' = all
 --             p_after  exclusive; '' = from the first
+--             p_retries  false leaves them out
 -- Returns:    frame  the message's place in blob. For a retry, txn and message_id are NULL, because
 --                 only that frame has them.
 --             blob costs a retry a look-up, and only when it is asked for.
 -- Tables:     log_timers, log_catalog, log_segments, those of retry_timers_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_timers_v1(
-    p_queue text, p_key text, p_after text, p_limit int
+    p_queue text, p_key text, p_after text, p_limit int, p_retries boolean default true
 )
 returns table (
     timer_key text,
@@ -65,7 +66,7 @@ as $$
     from (
         select x.timer_key, (x.job).*
         from queen.retry_timers_v1(p_queue, p_key) as x
-        where x.timer_key collate "C" > p_after
+        where p_retries and x.timer_key collate "C" > p_after
         order by x.timer_key collate "C"
         limit p_limit
     ) as r

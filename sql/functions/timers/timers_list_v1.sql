@@ -3,14 +3,19 @@
 -- Parameters: p_queue, p_key              '' = all
 --             p_after_queue, p_after_key  exclusive, with the queue's plain name; '' = from the
 --                 first
---             p_limit
+--             p_limit, p_retries  as of queue_timers_v1
 -- Returns:    the answer of GET /api/v1/resources/timers, as text
 -- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up. Those with
 --             rows in log_jobs are found by one look-up for each of their groups.
 -- Tables:     log_timers, log_jobs, log_groups, queues, those of queue_timers_v1 (read)
 -- Locks:      none
 create or replace function queen.timers_list_v1(
-    p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int
+    p_queue text,
+    p_key text,
+    p_after_queue text,
+    p_after_key text,
+    p_limit int,
+    p_retries boolean default true
 )
 returns text
 language plpgsql stable
@@ -27,7 +32,7 @@ declare
 begin
     with recursive groups (id) as (
         select 0::bigint
-        where p_queue = ''
+        where p_queue = '' and p_retries
         union all
         select (
             select j.group_id
@@ -61,7 +66,7 @@ begin
                     from queen.queue_timers_v1(
                         v_queue, p_key,
                         case when v_queue = c_after then p_after_key else '' end,
-                        p_limit + 1 - cardinality(v_timers)) as t
+                        p_limit + 1 - cardinality(v_timers), p_retries) as t
                 );
         end if;
         exit when p_queue <> '';

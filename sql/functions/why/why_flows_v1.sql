@@ -14,8 +14,8 @@ as $$
                    'Held jobs, which wait for their flow key and do not count as pending: %s%s.',
                    h.jobs,
                    case when h.jobs = queen.flow_count_limit_v1() then ' or more' end),
-               'remedy', 'They are released as other jobs of their key end. Check that those have '
-                         'a consumer in every queue and group, '
+               'remedy', 'They are released as other jobs of their key end, and after any '
+                         'cooldown. Check that those have a consumer in every queue and group, '
                          'that a keeper runs and that timersFireEnabled is on.')
     from queen.job_held_v1(p_queue, queen.flow_count_limit_v1()) as h (jobs)
     where h.jobs > 0

@@ -1,8 +1,8 @@
-// queenctl jobs run --cause.
+// queenctl jobs run and cancel with --cause.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { consumerOf, deadLetters } from '../../lib/dead_jobs.mjs';
-import { jobQueue, jobRoutes } from '../../lib/jobs.mjs';
+import { ackOf, HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { useQueen } from '../../lib/queen.mjs';
 import { finish } from './program.mjs';
 
@@ -23,11 +23,29 @@ it('replays the dead jobs of one cause and group under their ids', async () => {
     assert.equal((await deadLetters(c.queen, queue)).length, 4);
 });
 
+it('runs or cancels the retrying jobs of one cause, also in a partition', async () => {
+    const errors = { a: 'order 1 not found', b: 'declined', c: 'order 2 not found', d: 'order 3 not found', e: 'kept', f: 'kept' };
+    const queue = await jobQueue(c.queen, ['a', 'b', 'c', 'e']), jobs = jobRoutes(c.queen, queue);
+    for (const id of 'df') await c.queen.push(queue, [id], `partition ${id}`);
+    for (let failed = 0; failed < 6;) {
+        for (const message of (await c.queen.pop(queue, { wait: true, ...wide(6) })).json.messages) {
+            await c.queen.post('/api/v1/ack', ackOf(message, 'failed', { error: errors[message.transactionId], delaySeconds: HOUR }));
+            failed++;
+        }
+    }
+    const { err, out } = await finish(c, ['jobs', 'run', queue, '--state', 'retrying', '--cause', 'order <*> not found', '--yes']);
+    assert.match(err, /Jobs to run: 3 retrying/);
+    assert.equal(out, 'Jobs made ready: 3.\n');
+    assert.equal((await finish(c, ['jobs', 'cancel', queue, '--cause', 'declined', '--yes'])).out, 'Jobs cancelled: 1.\n');
+    const states = await Promise.all(Object.keys(errors).map(async (id) => (await jobs.get(id)).json.state));
+    assert.deepEqual(states, ['ready', 'cancelled', 'ready', 'ready', 'retrying', 'retrying']);
+});
+
 it('refuses a cause that is empty, or goes with ids or another state', async () => {
     const queue = await jobQueue(c.queen, ['a']);
     await finish(c, ['jobs', 'run', queue, '--cause', '', '--yes'], { code: 2 });
     const withId = await finish(c, ['jobs', 'run', queue, 'a', '--cause', 'x'], { code: 2 });
     assert.match(withId.err, /either job ids or --cause/);
-    const answer = await jobRoutes(c.queen, queue).all('run', 'retrying', { cause: 'x' });
-    assert.deepEqual([answer.status, answer.json.error], [400, 'cause needs the state dead']);
+    const answer = await jobRoutes(c.queen, queue).all('run', 'scheduled', { cause: 'x' });
+    assert.deepEqual([answer.status, answer.json.error], [400, 'cause needs the state dead or retrying']);
 });

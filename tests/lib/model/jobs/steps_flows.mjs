@@ -136,6 +136,7 @@ export async function moveHeld(t) {
 
 export async function listHeld(t) {
     const { keys } = t.model, { jobs } = await t.call('GET', `/jobs/${t.queue}${query({ consumerGroup: t.random.pick(GROUPS), state: 'held', limit: 1000 })}`);
+    for (const { flow } of jobs) delete flow?.inCooldown; // it follows the keeper's counts, which may lag
     t.expect('held jobs', Object.fromEntries(jobs.map((job) => [idOf(t, job), [job.state, job.data, job.flow]])),
         Object.fromEntries(keys.held.map((member) => [member.id, ['held', member.body, { ...member.flow, waitsFor: keys.waitsFor(member) }]])));
 }
