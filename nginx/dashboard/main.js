@@ -27,6 +27,7 @@ import { byId, fill } from './ui/dom.js';
 import { refresh } from './ui/panel.js';
 import { button, heading, link, navLink, notice } from './ui/parts.js';
 import { restoreTheme, themeButton } from './ui/theme.js';
+import { dropVisits, showPage } from './ui/visits.js';
 
 /** @import {Content} from './ui/dom.js' */
 
@@ -48,16 +49,6 @@ const SECTIONS = [
     { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.seesHosts },
 ];
 
-/** @param {() => Content} render */
-function replacePage(render) {
-    dispatchEvent(new Event('queen-leave'));
-    for (const dialog of document.querySelectorAll('dialog')) dialog.close();
-    const main = fill(byId('page'), render());
-    document.title = `${main.querySelector('h1')?.textContent} · Queen`;
-    main.focus();
-    scrollTo(0, 0);
-}
-
 function navigate() {
     const { caller } = session, { page, query } = currentAddress();
     if (!caller) return;
@@ -65,7 +56,7 @@ function navigate() {
     fill(byId('pages'), SECTIONS.filter(({ shown }) => shown?.(caller) ?? true)
         .map((section) => navLink(section.title, address(Object.keys(section.pages)[0]), section === current)));
     byId('pages').querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // on a phone, the menu scrolls sideways
-    replacePage(() => current?.pages[page](query) ?? heading('Page not found', link('Go to the overview', 'overview')));
+    showPage(() => current?.pages[page](query) ?? heading('Page not found', link('Go to the overview', 'overview')));
 }
 
 async function start() {
@@ -75,12 +66,14 @@ async function start() {
         if (caller.role === 'write-only') await get('resources/overview'); // its refusal names the roles that can read
         session.caller = caller;
         fill(byId('account'), accountControls(caller, start), button('Refresh', () => refresh()), themeButton());
+        dropVisits(); // they may be those of another user or tenant
         navigate();
     } catch (error) {
         const refused = error instanceof ApiError && (error.status === 401 || error.status === 403);
+        dropVisits();
         fill(byId('pages'));
         fill(byId('account'), themeButton());
-        replacePage(() => (refused ? signInPage(error, start)
+        showPage(() => (refused ? signInPage(error, start)
             : [heading('Unavailable', ''), notice('bad', errorText(error), button('Try again', start))]));
         document.querySelector('input')?.focus();
     }

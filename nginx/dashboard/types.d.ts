@@ -87,9 +87,9 @@ declare namespace Api {
     interface JobStatus {
         consumerGroup?: string | null; state: string; attempts: number | null; lastError: string | null;
         runAt: string | null; startedAt: string | null; failedAt: string | null; cancelledAt: string | null; reason?: string | null;
-        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; flow?: JobFlow; worker?: WorkerName; holder?: string | null;
+        endedAt?: string | null; durationMs?: number | null; canCancel?: boolean; pausedBy?: string; cancelledId?: string; flow?: JobFlow; worker?: WorkerName; holder?: string | null;
     }
-    interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; waitsFor?: string }
+    interface JobFlow { key: string; concurrency?: number; cooldownSeconds?: number; after?: string; waitsFor?: string; inCooldown?: boolean }
     interface FlowJob extends Job { queue: string }
     interface Flow { scheduled?: number; held: number; open: number; failed: number; atLeast: string[]; jobs: FlowJob[]; nextAfter: string | null }
     interface WorkerName { id: string; host: string; pid: number }
@@ -111,11 +111,11 @@ declare namespace Api {
     interface JobOverview {
         sampleSize: number; minutes: { minute: string; completed: number; failed: number }[];
         running: RunningJob[]; runningTotal: number; runningSampled: boolean; errors: JobError[]; errorsTotal: number; errorsSampled: boolean;
-        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null; noWorker?: boolean; trouble?: string[] }[];
+        queues: { queue: string; consumerGroup: string | null; counts: Record<string, number> | null; noWorker?: boolean; pausedBy?: string; trouble?: string[] }[];
         queuesTotal: number;
     }
     interface Fetched { offset: number; transactionId: string; payload: unknown }
-    interface HitTimer { state: string; runAt: string | null; isJob: boolean; timerKey?: string; consumerGroup?: string }
+    interface HitTimer { state: string; runAt: string | null; isJob: boolean; timerKey?: string; consumerGroup?: string; cancelledId?: string }
     interface Hit {
         id: string | null; offset: number | null; timer?: HitTimer; inReplay?: boolean;
         queue: string; partition: string; partitionId: string | null; transactionId: string | null; createdAt: string; data: unknown;

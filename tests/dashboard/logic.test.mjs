@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { hostAdvice, queueAdvice } from '../../nginx/dashboard/core/findings.js';
 import { flowMeter } from '../../nginx/dashboard/core/flow.js';
+import { errorCause } from '../../nginx/dashboard/core/format.js';
 
 describe('advice', () => {
     const healthy = { database: 'connected', schema: 'ready', workers: 'running', keeper: 'running', flusher: 'running', storage: 'unwatched' };
@@ -57,4 +58,18 @@ describe('flow', () => {
     });
 
     it('shows no rate when a deletion has lowered the totals', () => assert.deepEqual(after([0, 9, 9, 0], [5, 1, 1, 0]), [NaN, NaN, '–']));
+});
+
+describe('the line that stands for an error', () => {
+    const frame = '\n    at f (a.js:1:2)';
+    for (const [error, line] of [
+        [`AssertionError: not equal:\n+ actual - expected\n\n+ a: 1\n- a: 2${frame}`, 'AssertionError: not equal:'],
+        [`Error: outer${frame}\nCaused by: Error: inner${frame}`, 'Error: outer'],
+        [`Error: \nInvalid call\n\nmore${frame}`, 'Error: Invalid call'],
+        [`TypeError: ${frame}`, 'TypeError:'],
+        ['\r\n  disk full\r\nmore', 'disk full'],
+        ['Traceback (most recent call last):\n  File "a.py", line 1\n    f()\nValueError: two\nlines\n', 'ValueError: two'],
+        ['exit code 1: Traceback (most recent call last):\n  File "a.py"\nKeyError: 7', 'KeyError: 7'],
+        ['HTTP 500: no\n  File "a.py"\nKeyError: 7', 'HTTP 500: no'],
+    ]) it(`is ${line}`, () => assert.equal(errorCause(error), line));
 });

@@ -1,4 +1,4 @@
-// Runs, replays and cancels jobs: one, a selection, or all in a state.
+// Runs, replays, moves and cancels jobs: one, a selection, or all in a state.
 import { ApiError, path, post } from '../core/api.js';
 import { count, errorText, groupPhrase, number } from '../core/format.js';
 import { isTimer, placeOf } from '../core/jobs.js';
@@ -6,7 +6,7 @@ import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { refresh } from '../ui/panel.js';
-import { notice } from '../ui/parts.js';
+import { field, notice } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @typedef {{queue: string, consumerGroup?: string}} Scope */
@@ -16,11 +16,16 @@ import { table } from '../ui/table.js';
 const CHANGES = [
     { label: 'Run now', verb: 'Run', done: 'Released', route: 'run', states: ['held', 'scheduled', 'retrying'], effect: 'The wait ends now.' },
     { label: 'Replay', verb: 'Replay', done: 'Replayed', route: 'run', states: ['dead'], effect: 'A replayed job gets all its retries again.' },
+    { label: 'Move', verb: 'Move', done: 'Moved', route: 'move', states: ['held', 'scheduled', 'retrying'], effect: 'A time that has passed means now.' },
     { label: 'Cancel', verb: 'Cancel', done: 'Cancelled', route: 'cancel', states: ['held', 'scheduled', 'ready', 'retrying'], effect: 'A cancelled job does not run.' },
 ];
 const RUNNING_EFFECT = 'A running job is not delivered again, and its ack is refused. What it has done so far is not undone, and its consumer may go on until it notices.';
-const HELD_RUN_EFFECT = "A held job starts even above its key's limit, or before the jobs that it waits for.";
-const HELD_CANCEL_EFFECT = 'It counts as failed in its flow, so a job that waits for it to complete stays held.';
+/** @type {Record<string, string>} By route. */
+const HELD_EFFECTS = {
+    run: "A held job starts even above its key's limit, or before the jobs that it waits for.",
+    move: 'A held job still waits for its key.',
+    cancel: 'It counts as failed in its flow, so a job that waits for it to complete stays held.',
+};
 
 /** What the user may do with a job, or with all jobs in a state. @param {Pick<Api.Job, 'state' | 'canCancel'> & Partial<Api.Job>} job */
 export function changesFor(job) {
@@ -35,7 +40,7 @@ function question({ verb, route, effect }, { consumerGroup }, amount, states) {
     const body = el('p', '', states.includes('running') ? RUNNING_EFFECT : effect,
         consumerGroup && states.some((state) => state !== 'scheduled' && state !== 'held') && ` This applies to ${groupPhrase(consumerGroup, 'the group ')}.`,
         states.includes('scheduled') && ' A scheduled job changes for all groups.',
-        states.includes('held') && ` ${route === 'run' ? HELD_RUN_EFFECT : HELD_CANCEL_EFFECT}`);
+        states.includes('held') && ` ${HELD_EFFECTS[route]}`);
     return { title: `${confirm}?`, body, confirm, dismiss: 'Back', danger: route === 'cancel' };
 }
 
@@ -44,8 +49,9 @@ function changeEach(change, scope, jobs, changed) {
     const { queue, consumerGroup } = scope, asked = question(change, scope, jobs.length, jobs.map((job) => (job.state === 'scheduled' && !isTimer(job) ? 'ready' : job.state)));
     ask({
         ...asked,
-        body: [el('pre', '', jobs.map(({ transactionId, state }) => (state === 'running' ? `${transactionId} (running)` : transactionId)).join('\n')), asked.body],
-        async run(_, progress) {
+        body: [el('pre', '', jobs.map(({ transactionId, state }) => (state === 'running' ? `${transactionId} (running)` : transactionId)).join('\n')), asked.body,
+            change.route === 'move' && field('New time', 'deliverAt', { type: 'datetime-local', step: '1', required: true, value: jobs[0].runAt ?? '' })],
+        async run(values, progress) {
             /** @type {{job: Api.Job, reason: string}[]} */
             const failures = [];
             let done = 0;
@@ -56,7 +62,7 @@ function changeEach(change, scope, jobs, changed) {
                     const group = isTimer(job) ? {} : { consumerGroup };
                     // A job that has started since the user saw it is refused too.
                     const running = job.state === 'running' ? { running: true } : {};
-                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...group, ...running, ...placeOf(job) });
+                    await post(path`jobs/${queue}/${job.transactionId ?? ''}/${change.route}`, { ...values, ...group, ...running, ...placeOf(job) });
                     changed?.(job);
                     done++;
                 } catch (error) {
@@ -75,17 +81,17 @@ function changeEach(change, scope, jobs, changed) {
     });
 }
 
-/** @param {Change} change @param {Scope} scope @param {string} state */
-async function changeAll(change, scope, state) {
-    const target = path`jobs/${scope.queue}`, request = { action: change.route, state, consumerGroup: scope.consumerGroup };
+/** @param {Change} change @param {Scope} scope @param {string} state @param {string} cause of their error; '' = any */
+async function changeAll(change, scope, state, cause) {
+    const target = path`jobs/${scope.queue}`, request = { action: change.route, state, consumerGroup: scope.consumerGroup, cause: cause || undefined };
     const plan = await post(target, { ...request, dryRun: true });
     const asked = question(change, scope, plan.count, [state]);
     const obstacle = state === 'dead' ? 'a dead letter without a payload cannot be replayed'
         : change.route === 'run' ? 'a job that delayedProcessing holds cannot run early' : 'a message that waits in an ordered partition cannot be cancelled';
     ask({
         ...asked,
-        body: [asked.body, plan.skipped > 0 && notice('warn', `This leaves out ${count(plan.skipped, 'job')}, because ${obstacle}.`)],
-        title: `${change.verb} all ${state} jobs?`,
+        body: [cause && el('p', '', 'Only those that failed with ', el('code', '', cause)), asked.body, plan.skipped > 0 && notice('warn', `This leaves out ${count(plan.skipped, 'job')}, because ${obstacle}.`)],
+        title: `${change.verb} all ${state} jobs${cause && ' with this error'}?`,
         async run() {
             const result = await post(target, { ...request, cutoff: plan.cutoff });
             return `${change.done} ${count(result.count, 'job')}.${result.skipped > 0 ? ` ${count(result.skipped, 'job')} could not be changed.` : ''}`;
@@ -106,6 +112,6 @@ export function selectionButtons(scope, jobs, changed) {
     });
 }
 
-/** Running all held jobs would undo every limit. @param {Scope} scope @param {string} state */
-export const stateButtons = (scope, state) => changesFor({ state }).filter(({ route }) => state !== 'held' || route !== 'run')
-    .map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state)));
+/** Running all held jobs would undo every limit. @param {Scope} scope @param {string} state @param {string} cause */
+export const stateButtons = (scope, state, cause) => changesFor({ state }).filter(({ route }) => route === 'cancel' || (route === 'run' && state !== 'held'))
+    .map((change) => action(`${change.verb} all`, () => changeAll(change, scope, state, cause)));

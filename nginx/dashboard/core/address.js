@@ -24,5 +24,5 @@ export function currentAddress() {
 /** Changes parameters without leaving the page. @param {Query} changes */
 export function updateAddress(changes) {
     const { page, query } = currentAddress();
-    history.replaceState(null, '', address(page, { ...query, ...changes }));
+    history.replaceState(history.state, '', address(page, { ...query, ...changes }));
 }

@@ -39,14 +39,9 @@ export const isInPartition = ({ partition }) => partition !== 'Default';
 /** Such a job waits for all groups. One with an offset is held by delayedProcessing. @param {Partial<Api.Job>} job */
 export const isTimer = ({ state, offset }) => state === 'held' || (state === 'scheduled' && typeof offset !== 'number');
 
-/** Tells a job from others with the same id. @param {Pick<Api.Job, 'partition' | 'offset'>} job */
-export const placeOf = ({ partition, offset }) => ({ partition, offset: offset ?? undefined });
+/** Tells a job from others with the same id. @param {Pick<Api.Job, 'partition' | 'offset' | 'cancelledId'>} job */
+export const placeOf = ({ partition, offset, cancelledId }) => ({ partition, offset: offset ?? undefined, cancelledId });
 
 /** A job's partitionId is a version 8 UUID that ends in its offset plus one. @param {string} partitionId
  * @returns {number} negative for an ordered message */
 export const jobOffset = (partitionId) => (partitionId[14] === '8' ? parseInt(partitionId.slice(-12), 16) - 1 : -1);
-
-/** queenctl work puts the cause first. In any other error, it is the last line that is no stack frame. Frames are indented, or numbered in PHP.
- * @param {string} error */
-export const errorCause = (error) => /^(?:HTTP|exit code) \d+(?!.*Traceback).*/.exec(error)?.[0]
-    ?? error.trim().split(/\r?\n/).findLast((line) => /^(?!\s|#\d|Stack trace:|Node\.js v).*\p{L}/u.test(line)) ?? error;

@@ -19,9 +19,9 @@ function bulkButtons(filter, suffix = '') {
     return buttons(mayWrite() && action(`Replay${suffix}`, () => replayAll(filter)), isAdmin() && action(`Purge${suffix}`, () => purge(filter), 'danger'));
 }
 
-/** A cause with one variant is shown and selected as that reason, which has an index. Other causes may share a reason that was cut, or that begins a traceback.
+/** A cause with one variant is shown and selected as that reason, which has an index. Other causes may share a reason that was cut, or whose text follows on a later line.
  * @param {Api.Reason} row */
-const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100 && !reason.includes('Traceback (most')) ? { reason } : { cause });
+const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100 && !/Traceback \(most|:$|^\(no reason\)$/.test(reason)) ? { reason } : { cause });
 
 /** @param {Api.Reason & {filter: Filter}} row */
 function reasonCell({ reason, variants = 1, filter }) {
@@ -53,6 +53,7 @@ export function deadLettersPage(query) {
                 ['Last', (row) => time(row.lastFailedAt)],
                 ['', (row) => bulkButtons(row.filter), 'actions'],
             ]),
+            keyOf: (row) => [row.queue, row.cause ?? row.reason],
             nothing: 'No dead letters found.',
         }),
     ];
@@ -64,9 +65,9 @@ export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
     return [
         heading(`Dead letters of ${queue}`, cause ?? reason, bulkButtons(filter, ' all')),
         listing({
-            async load(_, page) {
-                const { messages, total } = await get('dlq', { ...filter, ...page, count: true });
-                return { rows: /** @type {Api.DeadLetter[]} */ (messages), total };
+            async load(_, page, to) {
+                const { messages, total } = await get('dlq', { ...filter, ...page, to, count: true });
+                return { rows: /** @type {Api.DeadLetter[]} */ (messages), total, newest: messages[0]?.failedAt };
             },
             render: (rows) => table(rows, [
                 ['Message', jobOrMessageLink],

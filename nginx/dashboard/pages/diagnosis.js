@@ -117,6 +117,7 @@ export function diagnosis({ queue, cause, ...query }, latest, ordered = true) {
             const byCause = groupBy(rows.map(({ cursor }) => cursor), ({ explanation }) => explanation);
             return byCause.map((cursors) => causeCard(rows[0].context, cursors, paged));
         },
+        keyOf: ({ cursor }) => [cursor.partitionId, cursor.consumerGroup, cursor.kind === 'retry' && cursor.head?.offset],
         nothing,
         limit: paged ? ENTRIES_PER_PAGE : ENTRIES_PER_CARD,
         live: true,

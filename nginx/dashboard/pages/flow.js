@@ -16,7 +16,7 @@ const STATES = { held: 'Held', open: 'Open', failed: 'Failed' };
 function jobTable(jobs) {
     return table(jobs, [
         ['Job', jobCell],
-        ['Queue', (job) => queueCell(job)],
+        ['Queue', (job) => queueCell({ queue: job.queue, consumerGroup: job.consumerGroup })],
         ['State', jobBadge],
         ['Attempts', (job) => number(job.attempts), 'figure'],
         ['When', (job) => jobTiming(job, job.queue)],

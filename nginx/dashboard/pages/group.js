@@ -111,6 +111,7 @@ function partitionListing({ queue, consumerGroup, partition: only, search = '', 
             ['Last ack', (row) => time(row.lastConsumedAt), 'figure'],
             mayWrite() && ['', (row) => partitionButtons(queue, consumerGroup, row), 'actions'],
         ]),
+        keyOf: (row) => [row.partition, row.jobs],
         nothing: 'No partitions found.',
         live: true,
     });

@@ -40,6 +40,7 @@ export function groupListing(query, ordered = true) {
                 mayWrite() && action('Seek', () => seek(row.queueName, row.name)),
                 isAdmin() && !isReaderGroup(row.name) && action('Remove', () => removeGroup(row.queueName, row.name), 'danger')), 'actions'],
         ]),
+        keyOf: (row) => [row.queueName, row.name],
         nothing: 'No groups found. A group appears with its first pop.',
         live: true,
     });

@@ -3,8 +3,8 @@ import { jobButtons } from '../actions/jobs.js';
 import { loadQueue } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { path } from '../core/api.js';
-import { groupPhrase, number, offsetText } from '../core/format.js';
-import { errorCause, getInGroup, isInPartition, placeOf } from '../core/jobs.js';
+import { errorCause, groupPhrase, number, offsetText } from '../core/format.js';
+import { getInGroup, isInPartition, placeOf } from '../core/jobs.js';
 import { el } from '../ui/dom.js';
 import { flowLink, jobBadge, jobTiming, reasonText } from '../ui/job_parts.js';
 import { panel } from '../ui/panel.js';
@@ -74,11 +74,11 @@ function details(queue, job, { options }) {
 }
 
 /** @param {Record<string, string>} query */
-export function jobPage({ queue, transactionId, consumerGroup, partition, offset }) {
+export function jobPage({ queue, transactionId, consumerGroup, partition, offset, cancelledId }) {
     if (!queue || !transactionId) return heading('Job', 'The address must name a queue and a job.');
     return [
         heading(transactionId, ['Job of ', link(queue, 'queue', { queue, consumerGroup })]),
-        panel(() => Promise.all([getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, partition, offset }), loadQueue(queue)]),
+        panel(() => Promise.all([getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, partition, offset, cancelledId }), loadQueue(queue)]),
             ([job, found]) => details(queue, job, found), { live: true }),
     ];
 }

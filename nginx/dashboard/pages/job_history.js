@@ -1,6 +1,6 @@
 // What a job has done in one group: its progress, its result and a timeline of its attempts.
-import { runTime } from '../core/format.js';
-import { errorCause, isInPartition } from '../core/jobs.js';
+import { errorCause, runTime } from '../core/format.js';
+import { isInPartition } from '../core/jobs.js';
 import { show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { jobBadge, progressBar } from '../ui/job_parts.js';

@@ -4,11 +4,12 @@ import { el, fill } from '../ui/dom.js';
 import { button, buttons } from '../ui/parts.js';
 
 /** @param {Api.Job} job */
-const keyOf = ({ transactionId, partitionId, offset }) => JSON.stringify([transactionId, partitionId, offset]);
+const keyOf = ({ id, transactionId, partitionId, offset }) => JSON.stringify([id, transactionId, partitionId, offset]);
 
 /** @param {import('../actions/jobs.js').Scope} scope @param {string} state the one whose jobs may all be changed at once, or ''
- * @param {Api.Job[]} rows the jobs on the page @param {Map<string, Api.Job>} selected kept by the caller between updates */
-export function jobSelection(scope, state, rows, selected) {
+ * @param {Api.Job[]} rows the jobs on the page @param {Map<string, Api.Job>} selected kept by the caller between updates
+ * @param {string} cause narrows the change of all jobs to those with this error */
+export function jobSelection(scope, state, rows, selected, cause) {
     const open = rows.filter((job) => job.transactionId && changesFor(job).length > 0);
     const boxes = new Map(open.map((job) => [job, checkbox(`Select ${job.transactionId}`, [job])]));
     const all = checkbox('Select page', open), actions = buttons();
@@ -30,7 +31,7 @@ export function jobSelection(scope, state, rows, selected) {
         const chosen = [...selected.values()], ticked = open.filter((job) => selected.has(keyOf(job))).length;
         all.checked = ticked > 0 && ticked === open.length;
         all.indeterminate = ticked > 0 && !all.checked;
-        fill(actions, chosen.length === 0 ? stateButtons(scope, state)
+        fill(actions, chosen.length === 0 ? stateButtons(scope, state, cause)
             : [selectionButtons(scope, chosen, deselect), button('Clear selection', () => select(chosen, false))]);
     }
 

@@ -54,8 +54,8 @@ function controls(scope, state) {
 /** @param {Scope} scope @param {string} state @param {Api.Job[]} rows @param {Map<string, Api.Job>} selected @param {boolean} partitioned
  * @param {string} cause */
 function jobTable(scope, state, rows, selected, partitioned, cause) {
-    // Changing all jobs in a state would reach beyond the partition or the error that is shown.
-    const { bar, boxes, deselect } = jobSelection(scope, scope.partition || cause ? '' : state, rows, selected);
+    // Changing all jobs in a state would reach beyond the partition that is shown.
+    const { bar, boxes, deselect } = jobSelection(scope, scope.partition ? '' : state, rows, selected, cause);
     return [bar, table(rows, [
         ['Job', (job) => el('div', boxes.size > 0 ? 'job-tick' : '', boxes.get(job),
             job.transactionId ? jobLink(job.transactionId, { ...scope, ...placeOf(job) }) : el('span', 'id muted', 'No readable id'))],

@@ -24,12 +24,12 @@ export function messagesPage(query) {
                 choice('Status', 'status', STATUSES, query.status),
                 field('Pushed before', 'to', { type: 'datetime-local', value: query.to ?? '' }),
             ],
-            async load({ to, ...filters }, page) {
+            async load({ to, ...filters }, page, newest) {
                 filters.toOffset = filters.toOffset.trim();
                 if (filters.toOffset && !(filters.queue && filters.partition)) throw new Error('To go to an offset, enter a queue and a partition.');
                 // Without `from`, the API lists the last hour only.
-                const { messages } = await get('messages', { ...filters, ...page, from: new Date(0).toISOString(), to: to && new Date(to).toISOString() });
-                return { rows: /** @type {Api.Message[]} */ (messages) };
+                const { messages } = await get('messages', { ...filters, ...page, from: new Date(0).toISOString(), to: newest ?? to });
+                return { rows: /** @type {Api.Message[]} */ (messages), newest: messages[0]?.createdAt };
             },
             render: (rows) => table(rows, [
                 ['Message', jobOrMessageLink],

@@ -40,6 +40,7 @@ function partitionListing({ queue, ...query }) {
             ['Stored', (row) => link(number(row.messages.total), 'messages', { queue, partition: row.name }), 'figure'],
             ['Last push', (row) => time(row.lastWriteAt), 'figure'],
         ]),
+        keyOf: (row) => row.name,
         nothing: 'No partitions found.',
         live: true,
     });

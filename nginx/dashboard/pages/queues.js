@@ -60,6 +60,7 @@ export function queuesPage(query) {
                 return { rows: withFlow(list), total: list.total };
             },
             render: queueTable,
+            keyOf: (row) => row.id,
             nothing: 'No queues found.',
             live: true,
             firstPauseMs: SECOND_LOOK_MS,

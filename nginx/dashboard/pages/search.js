@@ -33,8 +33,8 @@ function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
 }
 
 /** @param {Api.Hit} hit @param {Api.HitTimer} timer */
-function timerLink({ queue, partition, transactionId }, { isJob, timerKey, consumerGroup }) {
-    if (isJob && transactionId) return jobLink(transactionId, { queue, partition, consumerGroup });
+function timerLink({ queue, partition, transactionId }, { isJob, timerKey, consumerGroup, cancelledId }) {
+    if (isJob && transactionId) return jobLink(transactionId, { queue, partition, consumerGroup, cancelledId });
     return link(transactionId ?? NONE, 'timers', { queue, key: timerKey });
 }
 
@@ -170,7 +170,7 @@ export function searchPage(query) {
         restart();
     };
     outcome.addEventListener('refresh', restart);
-    addEventListener('queen-leave', () => search?.stop(), { once: true });
+    outcome.addEventListener('leave', () => search?.stop());
     restart();
     return [heading('Search', 'A message must match every field that you fill in. Searching does not lease or consume it.'), form, outcome];
 }

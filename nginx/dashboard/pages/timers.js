@@ -2,12 +2,19 @@
 import { get, path, remove } from '../core/api.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
+import { errorPreview } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, heading, queueLink, time } from '../ui/parts.js';
+import { buttons, choice, heading, queueLink, time } from '../ui/parts.js';
 import { codeBlock } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
 const GONE = 'The timer has already fired or was cancelled.';
+
+/** The broker lists a waiting retry under a key of its own, which ends in the message's offset. @param {string} timerKey */
+function timerName(timerKey) {
+    const offset = /^retry:\d+:[0-9a-f-]{36}:(\d+)$/.exec(timerKey)?.[1];
+    return offset ? `Retry of offset ${offset}` : timerKey;
+}
 
 /** @param {Api.Timer} timer */
 async function showPayload({ queue, timerKey }) {
@@ -21,7 +28,7 @@ async function showPayload({ queue, timerKey }) {
 function cancel({ queue, timerKey }) {
     ask({
         title: 'Cancel 1 timer?',
-        body: `The message of ${timerKey} will not be delivered to ${queue}.`,
+        body: `${timerName(timerKey)}: its message will not be delivered to ${queue}. A job stays listed as cancelled.`,
         confirm: 'Cancel timer',
         danger: true,
         async run() {
@@ -37,19 +44,19 @@ export function timersPage(query) {
     return [
         heading('Timers', 'Messages that are scheduled for later delivery.'),
         listing({
-            filters: [queueFilter(query), exactFilter('Key', 'key', query)],
-            async load({ queue, key }, { limit }, after) {
+            filters: [queueFilter(query), exactFilter('Key', 'key', query), choice('Retries', 'retries', { '': 'Left out', true: 'Listed' }, query.retries)],
+            async load({ queue, key, retries }, { limit }, after) {
                 /** @type {{timers: Api.Timer[], more: boolean}} */
-                const { timers, more } = await get('resources/timers', { queue, timerKey: key, limit, ...JSON.parse(after ?? '{}') });
+                const { timers, more } = await get('resources/timers', { queue, timerKey: key, retries: Boolean(retries || key), limit, ...JSON.parse(after ?? '{}') });
                 const last = timers.at(-1);
                 return { rows: timers, nextAfter: more ? JSON.stringify({ afterQueue: last?.queue, afterKey: last?.timerKey }) : null };
             },
             render: (rows) => table(rows, [
-                ['Key', (row) => row.timerKey],
+                ['Key', (row) => timerName(row.timerKey)],
                 ['Queue', (row) => queueLink(row.queue)],
                 ['Partition', (row) => row.partition],
                 ['Due', (row) => time(row.deliverAt)],
-                ['Last error', (row) => row.lastError],
+                ['Last error', errorPreview],
                 ['', (row) => buttons(action('Payload', () => showPayload(row)), mayWrite() && action('Cancel', () => cancel(row), 'danger')), 'actions'],
             ]),
             nothing: 'No timers found.',

@@ -30,6 +30,7 @@ export function tracesPage() {
                 ['Messages', (row) => number(row.message_count), 'figure'],
                 ['Last event', (row) => time(row.last_seen), 'figure'],
             ]),
+            keyOf: (row) => row.trace_name,
             nothing: 'No consumer has recorded a named trace.',
         }),
     ];

@@ -52,6 +52,7 @@ export function workerListing({ queue }, filters) {
             return { rows: /** @type {Api.Worker[]} */ (workers), total };
         },
         render: workerTable,
+        keyOf: (row) => row.id,
         nothing: 'No job workers found. Start one with work() in Node or Python, or with queenctl work. Other consumers are not listed.',
         live: true,
     });

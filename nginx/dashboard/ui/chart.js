@@ -2,6 +2,7 @@
 import { localTime } from '../core/format.js';
 import { el } from './dom.js';
 import { empty } from './parts.js';
+import { whenDropped } from './visits.js';
 
 export const HISTORY_MINUTES = 60;
 const WINDOW_MS = HISTORY_MINUTES * 60_000;
@@ -49,7 +50,7 @@ export function timeChart(labels, colors = LINE_COLORS) {
     }));
     const chart = new window.Chart(canvas, { type: 'line', data: { datasets }, options: chartOptions() });
     Object.assign(chart.options.scales?.x ?? {}, { min: Date.now() - MIN_WINDOW_MS, max: Date.now() });
-    addEventListener('queen-leave', () => chart.destroy(), { once: true });
+    whenDropped(() => chart.destroy());
     return {
         element,
         add(points, windowMs = WINDOW_MS) {

@@ -1,6 +1,7 @@
 // Dialogs that ask before a change, and the note that reports its result.
 import { errorText } from '../core/format.js';
 import { byId, el, fill } from './dom.js';
+import { rememberFocus } from './focus.js';
 import { refresh } from './panel.js';
 import { button, buttons, formValues, notice } from './parts.js';
 
@@ -33,7 +34,11 @@ export function action(text, work, className = '') {
 /** @param {string} title @param {Content[]} content */
 function open(title, ...content) {
     const dialog = el('dialog', { ariaLabel: title }, el('h2', '', title), ...content);
-    dialog.onclose = () => dialog.remove();
+    const restoreFocus = rememberFocus(byId('page')); // an update may replace the button behind the dialog
+    dialog.onclose = () => {
+        dialog.remove();
+        restoreFocus?.();
+    };
     document.body.append(dialog);
     dialog.showModal();
     return dialog;

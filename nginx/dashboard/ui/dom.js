@@ -1,11 +1,14 @@
 // Builds elements. A string always becomes a text node; nothing in the dashboard parses HTML.
+import { rememberFocus } from './focus.js';
 
 /** @typedef {Node | string | false | null | undefined} Item */
 /** @typedef {Item | (Item | Item[])[]} Content */
 
 /** @template {Element} E @param {E} element @param {Content[]} content */
 export function fill(element, ...content) {
+    const restoreFocus = rememberFocus(element);
     element.replaceChildren(...content.flat(2).flatMap((item) => (item ? [item] : [])));
+    restoreFocus?.();
     return element;
 }
 

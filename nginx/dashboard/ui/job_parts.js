@@ -1,12 +1,12 @@
 // The cells that show a job in a table.
 import { address } from '../core/address.js';
-import { DEFAULT_GROUP, duration, localTime, number, percent, runTime } from '../core/format.js';
-import { errorCause, jobOffset, placeOf } from '../core/jobs.js';
+import { DEFAULT_GROUP, duration, errorCause, localTime, number, percent, runTime } from '../core/format.js';
+import { jobOffset, placeOf } from '../core/jobs.js';
 import { session } from '../core/session.js';
 import { show } from './dialog.js';
 import { el } from './dom.js';
 import { holderName } from './holder.js';
-import { button, messageLink, noWorkerBadge, queueLink } from './parts.js';
+import { badge, button, messageLink, noWorkerBadge, queueLink } from './parts.js';
 import { codeBlock } from './payload.js';
 
 /** @param {string} transactionId @param {import('../core/address.js').Query} query */
@@ -24,10 +24,13 @@ export function jobCell(job) {
     return transactionId ? jobLink(transactionId, { queue, consumerGroup, ...placeOf(job) }) : el('span', 'id muted', offset == null ? 'No readable id' : `Offset ${offset}`);
 }
 
-/** @param {{queue: string, consumerGroup?: string | null, noWorker?: boolean}} row @param {string} [state]
+/** @param {{pausedBy?: string}} row */
+const pauseBadge = ({ pausedBy }) => (pausedBy ? [' ', badge(`${pausedBy}_paused`)] : []);
+
+/** @param {{queue: string, consumerGroup?: string | null, noWorker?: boolean, pausedBy?: string}} row @param {string} [state]
  * @param {(string | HTMLElement)[]} [badges] */
-export function queueCell({ queue, consumerGroup, noWorker }, state, badges) {
-    return [queueLink(queue, { consumerGroup, tab: 'jobs', state }), noWorkerBadge(queue, { noWorker }), badges,
+export function queueCell({ queue, consumerGroup, noWorker, pausedBy }, state, badges) {
+    return [queueLink(queue, { consumerGroup, tab: 'jobs', state }), noWorkerBadge(queue, { noWorker }), pauseBadge({ pausedBy }), badges,
         consumerGroup && consumerGroup !== DEFAULT_GROUP && el('div', 'muted', consumerGroup)];
 }
 
@@ -69,12 +72,12 @@ const REASONS = {
 /** @param {Api.JobStatus['reason']} reason */
 export const reasonText = (reason) => REASONS[reason ?? ''] ?? '';
 
-/** A job's state, or an attempt's outcome. @param {Pick<Api.JobStatus, 'state' | 'reason'>} job */
-export function jobBadge({ state, reason }) {
-    return el('span', { className: `badge ${TONES[state] ?? ''}`, title: reasonText(reason) }, reason ? `${state}: ${reason}` : state);
+/** A job's state, or an attempt's outcome. @param {Pick<Api.JobStatus, 'state' | 'reason' | 'pausedBy'>} job */
+export function jobBadge({ state, reason, pausedBy }) {
+    return [el('span', { className: `badge ${TONES[state] ?? ''}`, title: reasonText(reason) }, reason ? `${state}: ${reason}` : state), ...pauseBadge({ pausedBy })];
 }
 
-/** @param {Api.JobStatus} job */
+/** @param {{lastError?: string | null}} job */
 export const errorPreview = ({ lastError }) => lastError && button(errorCause(lastError), () => show('Last error', codeBlock(lastError)), 'preview');
 
 /** A bar, if the progress is a percentage. @param {unknown} progress */
@@ -84,9 +87,10 @@ export function progressBar(progress) {
 }
 
 /** @param {Api.JobFlow} flow */
-function waitText({ waitsFor, concurrency }) {
+function waitText({ waitsFor, concurrency, inCooldown, cooldownSeconds }) {
     if (waitsFor === 'failure') return el('div', 'alarming', 'blocked by a failed job');
     if (waitsFor === 'jobs') return el('div', 'wait', 'waits for other jobs');
+    if (inCooldown) return el('div', 'wait', 'waits for a cooldown', cooldownSeconds != null && el('div', 'muted', `${runTime(cooldownSeconds * 1000)} after each job`));
     return el('div', 'wait', 'waits for a place', concurrency != null && el('div', 'muted', `${number(concurrency)} at once`));
 }
 

@@ -9,6 +9,8 @@ import { buttons, choice, empty, field, formValues } from './parts.js';
 /** @import {Content} from './dom.js' */
 
 const TYPING_PAUSE_MS = 250;
+/** How many rows before a page are read again, to find those that have risen since the user passed them. */
+const LOOK_BACK_ROWS = 75;
 
 /** Fields whose values are kept in the address. @param {Content} filters @param {() => void} changed called when typing pauses */
 export function filterForm(filters, changed) {
@@ -35,7 +37,8 @@ export function pageFooter({ offset, end, total, more }, previous, next) {
 }
 
 /** Without a total, a nextAfter or more, a full page is taken to have a successor.
- * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, more?: boolean, above?: Content}} Page */
+ * A list that grows at its top gives its first row's time as `newest`. The following pages get that as `after`, and list nothing newer.
+ * @template Row @typedef {{rows: Row[], total?: number, nextAfter?: string | null, newest?: string, more?: boolean, above?: Content}} Page */
 
 /** @template Row
  * @param {object} options
@@ -43,12 +46,13 @@ export function pageFooter({ offset, end, total, more }, previous, next) {
  * @param {(filters: Record<string, string>, page: {limit: number, offset: number}, after?: string) => Promise<Page<Row>>} options.load
  * @param {(rows: Row[]) => Content} options.render
  * @param {string | HTMLElement} options.nothing the empty state, or its text
+ * @param {(row: Row) => unknown} [options.keyOf] for a list whose order changes: a page leaves out the rows of the earlier ones
  * @param {number} [options.limit]
  * @param {boolean} [options.live]
  * @param {number} [options.firstPauseMs] */
-export function listing({ filters, load, render, nothing, limit = 25, live, firstPauseMs }) {
+export function listing({ filters, load, render, nothing, keyOf, limit = 25, live, firstPauseMs }) {
     const form = filterForm(filters, () => turnTo([{ offset: 0 }]));
-    /** @type {{offset: number, after?: string}[]} Where this page and the earlier ones start, last first. */
+    /** @type {{offset: number, after?: string, passed?: Set<string>}[]} Where this page and the earlier ones start, last first. */
     let starts = [{ offset: 0 }];
 
     /** @param {typeof starts} target */
@@ -57,14 +61,28 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
         refresh(element);
     }
 
+    /** @param {Row} row */
+    const keyText = (row) => JSON.stringify(keyOf?.(row));
+
+    /** @returns {Promise<Page<Row>>} */
+    async function loadPage() {
+        const { offset, after, passed } = starts[0];
+        if (!passed) return load(formValues(form), { limit, offset }, after);
+        const back = Math.min(offset, LOOK_BACK_ROWS);
+        const page = await load(formValues(form), { limit: limit + back, offset: offset - back }, after);
+        const rows = page.rows.filter((row) => !passed.has(keyText(row)));
+        const more = page.more ?? (page.total === undefined ? page.rows.length === limit + back : offset + limit < page.total);
+        return { ...page, rows: rows.slice(0, limit), more: more || rows.length > limit };
+    }
+
     /** @param {Page<Row>} page */
-    function pager({ rows, total, nextAfter, more }) {
-        const shown = starts, { offset } = shown[0], end = offset + rows.length;
+    function pager({ rows, total, nextAfter, newest, more }) {
+        const shown = starts, { offset, after, passed = [] } = shown[0], end = offset + rows.length;
         more ??= total === undefined ? rows.length === limit : end < total;
         if (nextAfter !== undefined) more = nextAfter !== null;
         return pageFooter({ offset, end, total, more },
             () => turnTo(shown.slice(1)),
-            () => turnTo([{ offset: end, after: nextAfter ?? undefined }, ...shown]));
+            () => turnTo([{ offset: end, after: nextAfter ?? after ?? newest, passed: keyOf && new Set([...passed, ...rows.map(keyText)]) }, ...shown]));
     }
 
     function emptyState() {
@@ -73,7 +91,7 @@ export function listing({ filters, load, render, nothing, limit = 25, live, firs
     }
 
     const element = el('div', 'card', filters && form, panel(
-        () => load(formValues(form), { limit, offset: starts[0].offset }, starts[0].after),
+        loadPage,
         (page) => el('div', '', page.above,
             page.rows.length > 0 ? render(page.rows) : emptyState(), pager(page)),
         { live, firstPauseMs }));

@@ -2,27 +2,18 @@
 import { errorText } from '../core/format.js';
 import { pacer } from '../core/pace.js';
 import { el, fill } from './dom.js';
+import { rememberFocus } from './focus.js';
 import { button, notice } from './parts.js';
 
 /** @import {Content} from './dom.js' */
 
-/** Reloads the panels of the page, or those inside an element. @param {ParentNode} within */
-export function refresh(within = document) {
-    for (const element of within.querySelectorAll('.panel')) element.dispatchEvent(new Event('refresh'));
+/** @param {'refresh' | 'leave' | 'return'} event the last two concern the whole page @param {ParentNode} within */
+export function tellPanels(event, within = document) {
+    for (const element of within.querySelectorAll('.panel')) element.dispatchEvent(new Event(event));
 }
 
-/** Tells a control from its twins in other rows. @param {Element} control */
-const identity = (control) => `${control.closest('tr, article, section')?.firstElementChild?.textContent}\n${control.textContent}`;
-
-/** @param {HTMLElement} element @param {Content} content */
-function fillKeepingFocus(element, content) {
-    const focused = element.querySelector(':focus');
-    const wanted = focused && identity(focused);
-    fill(element, content);
-    if (!wanted) return;
-    const twin = [...element.querySelectorAll('a, button:enabled, input')].find((control) => identity(control) === wanted);
-    (twin instanceof HTMLElement ? twin : element).focus({ preventScroll: true });
-}
+/** Reloads the panels of the page, or those inside an element. @param {ParentNode} [within] */
+export const refresh = (within) => tellPanels('refresh', within);
 
 /** An update would be unseen, or would disturb a dialog, a click or a selection. @param {HTMLElement} element */
 function shouldWait(element) {
@@ -39,6 +30,8 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
     const element = el('div', 'panel', problem, body);
     const pauseAfter = pacer();
     let timer = 0, latest = 0;
+    /** @type {ReturnType<typeof rememberFocus>} Kept through failures, because dimmed data cannot have the focus. */
+    let restoreFocus;
 
     async function update() {
         const turn = ++latest, started = performance.now();
@@ -47,13 +40,18 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
         try {
             const data = await load();
             if (turn !== latest) return;
-            fillKeepingFocus(body, render(data));
+            restoreFocus = rememberFocus(body) ?? restoreFocus; // render() may move elements
+            body.inert = false;
+            fill(body, render(data));
             fill(problem);
+            restoreFocus?.();
+            restoreFocus = undefined;
         } catch (error) {
             if (turn !== latest) return;
+            restoreFocus = rememberFocus(body) ?? restoreFocus;
             fill(problem, notice('bad', errorText(error), button('Try again', () => refresh())));
+            body.inert = true;
         }
-        body.inert = problem.hasChildNodes();
         element.ariaBusy = 'false';
         const pauseMs = pauseAfter(performance.now() - started);
         if (live) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
@@ -67,6 +65,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
 
     fill(problem, el('p', 'empty', 'Loading…'));
     element.addEventListener('refresh', update);
+    element.addEventListener('return', update);
     update();
     return element;
 }

@@ -96,7 +96,20 @@ export function cursorEffects({ skipped, redelivered }, more) {
 
 /** @param {string} label @param {string} name @param {Partial<HTMLInputElement>} [properties] */
 export function field(label, name, properties = {}) {
-    return el('label', '', label, el('input', { name, autocomplete: 'off', spellcheck: false, ...properties }));
+    const input = el('input', { name, autocomplete: 'off', spellcheck: false, ...properties });
+    if (input.type === 'datetime-local' && properties.value) showMoment(input, properties.value);
+    return el('label', '', label, input);
+}
+
+/** The field keeps the exact moment until it is edited, because a local time can occur twice.
+ * @param {HTMLInputElement} input @param {string} text a time, in any zone */
+function showMoment(input, text) {
+    const moment = new Date(text);
+    if (Number.isNaN(moment.getTime())) return;
+    if (moment.getSeconds() > 0) input.step = '1';
+    input.value = localTime(text);
+    input.dataset.moment = moment.toISOString();
+    input.addEventListener('input', () => delete input.dataset.moment);
 }
 
 /** @param {string} label @param {string} name @param {string} value */
@@ -110,5 +123,11 @@ export function choice(label, name, options, chosen = '') {
     return el('label', '', label, el('select', { name, ariaLabel: label }, items));
 }
 
-/** @param {HTMLFormElement} form */
-export const formValues = (form) => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+/** Times are given in UTC, so that they mean the same in a shared address. @param {HTMLFormElement} form */
+export function formValues(form) {
+    const values = Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+    for (const { type, name, value, dataset } of form.querySelectorAll('input')) {
+        if (type === 'datetime-local' && value) values[name] = dataset.moment ?? new Date(value).toJSON() ?? value;
+    }
+    return values;
+}

@@ -1,0 +1,144 @@
+// The user's place in the dashboard: the focus across a refresh, Back, Next, and a shared address.
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { HOUR, jobIds, jobQueue, wide } from '../lib/jobs.mjs';
+import { unique, useQueen } from '../lib/queen.mjs';
+import { Dashboard, launch } from './lib/browser.mjs';
+
+describe('dashboard keeping the place', () => {
+    const c = useQueen({ workers: 1 });
+    let browser, ui;
+    const column = (title) => ui.page.locator(`td[data-title="${title}"]`).allTextContents();
+    const hasFocus = (control) => control.evaluate((element) => element === document.activeElement);
+    const buttonIn = (row, name) => row.getByRole('button', { name, exact: true });
+    const subscribe = async (queue, consumerGroup) => {
+        await c.queen.push(queue, [consumerGroup]);
+        await c.queen.take(queue, [consumerGroup], { consumerGroup, subscriptionMode: 'all', batch: 1, leaseSeconds: HOUR });
+    };
+
+    /* Unlike a user's click, this leaves the focus where it is. */
+    async function refresh() {
+        await buttonIn(ui.page, 'Refresh').dispatchEvent('click');
+        await ui.loaded();
+    }
+
+    async function next() {
+        await ui.press('Next');
+        await ui.loaded();
+    }
+
+    before(async () => {
+        browser = await launch();
+        ui = await Dashboard.open(browser, c.instance.url);
+    });
+    afterEach(() => ui.assertClean());
+    after(() => browser?.close());
+
+    it('keeps the focus in a row that moves, and gives it to no other row when that one goes', async () => {
+        const group = unique('group'), [first, second] = [unique('a'), unique('b')];
+        for (const queue of [first, second]) await subscribe(queue, group);
+        await ui.visit('groups', { search: group });
+        const pause = buttonIn(ui.row(second), 'Pause');
+        await pause.focus();
+        await refresh();
+        assert.ok(await hasFocus(pause));
+        await c.queen.push(second, ['m']);
+        await refresh();
+        assert.deepEqual([await column('Queue'), await hasFocus(pause)], [[second, first], true]);
+        await c.queen.delete(second);
+        await refresh();
+        assert.equal(await ui.page.locator('tbody :focus').count(), 0);
+        assert.equal(await ui.page.locator('.panel :focus').count(), 1);
+    });
+
+    it('keeps the focus on a count that changes, in a notice, and behind a dialog or a failed refresh', async () => {
+        const queue = unique('q');
+        await c.queen.push(queue, ['first']);
+        for (const group of ['one', 'two']) {
+            await c.queen.take(queue, ['first'], { consumerGroup: group, subscriptionMode: 'all' });
+            await c.queen.post(`/api/v1/consumer-groups/${group}/queues/${queue}/pause`, {});
+        }
+        const pending = ui.row('two').locator('[data-title="Pending"] a');
+        const resume = buttonIn(ui.page.locator('.notice', { hasText: 'group two' }), 'Resume group');
+        for (const [tab, control] of [['groups', pending], ['diagnosis', resume]]) {
+            await ui.visit('queue', { queue, tab });
+            await control.focus();
+            await c.queen.push(queue, [tab]);
+            await refresh();
+            assert.ok(await hasFocus(control), tab);
+        }
+        await ui.page.route(/\/why/, (route) => route.abort());
+        await refresh();
+        await ui.page.unrouteAll();
+        await refresh();
+        assert.ok(await hasFocus(resume), 'after a failure');
+        await resume.click();
+        await ui.dialog.waitFor();
+        await refresh();
+        await ui.press('Cancel', ui.dialog);
+        await ui.dialog.waitFor({ state: 'detached' });
+        assert.ok(await hasFocus(resume), 'after a dialog');
+    });
+
+    it('repeats no message or dead letter on the next page while more arrive', async () => {
+        const queue = await jobQueue(c.queen, [], { leaseTime: HOUR });
+        async function bury(ids) {
+            await c.queen.push(queue, ids);
+            await (await c.queen.take(queue, ids, wide(ids.length))).ack(ids.map((id) => [id, 'dlq', 'no']));
+        }
+        const ids = jobIds(27);
+        await bury(ids);
+        for (const page of ['messages', 'reason']) {
+            await ui.visit(page, { queue });
+            const shown = await column('Message'), later = jobIds(3, page);
+            await bury(later);
+            await next();
+            assert.deepEqual([...shown, ...await column('Message')].sort(), ids.toSorted(), page);
+            ids.push(...later);
+        }
+    });
+
+    it('neither repeats nor skips a row on the next page when pushes change the order', async () => {
+        const queue = unique('q'), names = jobIds(27, 'p');
+        await c.queen.pushItems(names.map((partition) => ({ queue, partition, payload: 1 })));
+        await ui.visit('queue', { queue, tab: 'partitions' });
+        const shown = await column('Partition'), left = names.filter((name) => !shown.includes(name));
+        await c.queen.push(queue, ['more'], left[0]);
+        await next();
+        assert.deepEqual((await column('Partition')).sort(), left.sort());
+    });
+
+    it('goes back to the same page of a list, and to all that a search has found', async () => {
+        const queue = unique('q');
+        await c.queen.pushItems(jobIds(55).map((transactionId) => ({ queue, transactionId, payload: 'needle' })));
+        async function leaveAndReturn() {
+            const shown = await column('Message');
+            await ui.follow(shown.at(-1));
+            await ui.page.locator('h1', { hasText: shown.at(-1) }).waitFor();
+            await ui.page.goBack();
+            await ui.page.locator('td[data-title="Message"]').first().waitFor();
+            await ui.loaded();
+            assert.deepEqual(await column('Message'), shown);
+        }
+        await ui.visit('messages', { queue });
+        await next();
+        await leaveAndReturn();
+        await ui.visit('search', { queue, text: 'needle' });
+        await ui.press('Continue');
+        await ui.sees('Found 55 messages');
+        await leaveAndReturn();
+    });
+
+    it('shares a time filter as the same moment in another zone', async () => {
+        const abroad = await browser.newPage({ timezoneId: 'America/New_York' });
+        for (const page of ['messages', 'search']) {
+            await ui.visit(page, { text: 'x' });
+            await ui.type('Pushed before', '2026-01-10T12:30');
+            if (page === 'search') await ui.press('Search');
+            const [request] = await Promise.all([abroad.waitForRequest(/[?&]to=/), abroad.goto(await ui.page.evaluate(() => location.href))]);
+            assert.equal(new URL(request.url()).searchParams.get('to'), '2026-01-10T03:30:00.000Z');
+            assert.equal(await abroad.getByLabel('Pushed before').inputValue(), '2026-01-09T22:30');
+        }
+        await abroad.close();
+    });
+});
