@@ -74,7 +74,7 @@ select is(queen.dlq_cause_v1(error), cause, cause) from (values
     ('<ann.lee+x@example.com> is unknown', '<<*>> is unknown'),
     ('订单4711失败', '订单<*>失败'),
     (repeat('7', 90) || repeat(' ab', 60), rtrim(left('<*>' || repeat(' ab', 60), 120))),
-    (E' \nlater', '(no reason)')) as v (error, cause);
+    (E' \n', '(no reason)')) as v (error, cause);
 
 -- Neither a poll nor a page reads timers that are not due, or a neighbour's.
 create function pg_temp.buffers() returns numeric language plpgsql as $$

@@ -32,6 +32,16 @@ export const ADMITTED = [
         patches: [['job_flow_v1', /'after', v_job.after,/, "'after', v_job.after, 'strict', true,"]],
     },
     {
+        changelog: 'cancelled by the timer routes stays listed',
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs' } },
+            { do: 'push', items: [{ queue: 'q', id: 'a', delaySeconds: 3600 }] },
+            { do: 'cancelTimer', queue: 'q', id: 'a' },
+            { do: 'showJob', queue: 'q', id: 'a' },
+        ],
+        patches: [['log_timers_apply_v1', /if v_cancelled is not null then/, 'if false then']],
+    },
+    {
         changelog: 'gets up to three deliveries beyond',
         example: [
             { do: 'configure', queue: 'q', options: { leaseTime: 1800, maxDeliveries: 2 } },
