@@ -50,6 +50,20 @@ function checksOf(example) {
         await until(async () => (await send(url, '/api/v1/push', PUSH)).text === 'thawed', 'the host is used again');
     });
 
+    for (const place of [0, 2]) it(`beside a silent host, avoids one in place ${place} that breaks its connections`, async (t) => {
+        const silent = Object.assign(await startFreezingHost(t), { frozen: true });
+        const ports = [await startMockHost(t, (request, response) => response.end('a')), silent.port];
+        const breaking = net.createServer((socket) => socket.on('error', () => {}).once('data', () => socket.destroy()));
+        await once(breaking.listen(0, '127.0.0.1'), 'listening');
+        t.after(() => breaking.close());
+        ports.splice(place, 0, breaking.address().port);
+        const url = await start(t, ports);
+        await until(async () => {
+            for (let i = 0; i < 40; i++) if ((await send(url, '/api/v1/push', PUSH)).text !== 'a') return false;
+            return true;
+        }, 'the healthy host serves 40 pushes in a row');
+    });
+
     it('checks the hosts for a caller whom "satisfy any" admits by address', async (t) => {
         const host = await startFreezingHost(t);
         const url = await start(t, [host.port, host.port], { outer: 'satisfy any; allow 127.0.0.1; deny all;' });
