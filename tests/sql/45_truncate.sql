@@ -12,10 +12,10 @@ declare
     v_step record;
 begin
     select * into v_step from queen.partition_truncate_v1(p_queue, 'p', p_before, p_options, c_state,
-        case when c_has_parts then 'head'::bytea end, case when c_has_parts then 'rest'::bytea end, p_step);
+        case when c_has_parts then '{head}'::bytea[] end, case when c_has_parts then 'rest'::bytea end, p_step);
     delete from steps where queue = p_queue;
     insert into steps select p_queue, v_step.state where v_step.status is null;
-    return concat_ws(' ', v_step.status, v_step.answer::jsonb ->> 'code', 'deleted ' || nullif(v_step.deleted, 0), 'split after ' || v_step.frames);
+    return concat_ws(' ', v_step.status, v_step.answer::jsonb ->> 'code', 'deleted ' || nullif(v_step.deleted, 0), 'split after ' || v_step.frames[1]);
 end $$;
 create function pg_temp.segments(p_queue text) returns text language sql as $$
     select string_agg(base_offset || '-' || end_offset, ' ' order by base_offset)
@@ -30,9 +30,38 @@ select results_eq($$select base_offset, end_offset, blob, created_at, epoch from
                   format($$values (4::bigint, 5::bigint, 'rest'::bytea, %L::timestamptz, %s::bigint)$$, :'created_at', :epoch), 'the rest keeps its time and epoch');
 
 select pg_temp.push('overtaken', 'p', '{a,b,c,d}'), pg_temp.step('overtaken', 3) \g /dev/null
-select queen.partition_truncate_v1('overtaken', 'p', 1, '{}', state, 'head', 'other rest') from steps where queue = 'overtaken' \g /dev/null
+select queen.partition_truncate_v1('overtaken', 'p', 1, '{}', state, '{head}', 'other rest') from steps where queue = 'overtaken' \g /dev/null
 select is(pg_temp.step('overtaken', 3), 'split after 2', 'parts of a segment that another truncation has cut are ignored');
 select is(pg_temp.step('overtaken', 3), '200 deleted 2', 'and the new segment is split');
+
+-- Truncates so many single pushes that are all leased. The worker cannot read the message m7.
+create function pg_temp.leased(p_count int, out steps int, out read numeric, out copies text) language plpgsql as $$
+declare
+    c_queue constant text := 'leased' || p_count;
+    c_read constant text := $q$select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relnamespace = 'queen'::regnamespace$q$;
+    v_step record;
+    v_state text := '';
+    v_heads bytea[];
+    v_before numeric;
+begin
+    perform pg_temp.push(c_queue, 'p', array['m' || n]) from generate_series(1, p_count) as n;
+    perform pg_temp.pop(c_queue, 'w', p_count);
+    execute c_read into v_before;
+    for step in 1 .. 1000 loop
+        steps := step;
+        select * into v_step from queen.partition_truncate_v1(c_queue, 'p', p_count, '{"force": true}', v_state, v_heads, null);
+        exit when v_step.status is not null;
+        v_state := v_step.state;
+        v_heads := array(select 'id of ' || nullif(blob, 'm7') from unnest(v_step.blobs) as blob);
+    end loop;
+    execute c_read into read;
+    read := read - v_before;
+    select count(*) || ' copies, ' || count(*) filter (where ids_only and blob = ('id of m' || base_offset + 1)::bytea) || ' stripped'
+    into copies from queen.log_old_txns where partition_id = pg_temp.pid(c_queue);
+end $$;
+create temp table leased as select size, l.* from unnest('{30,300}'::int[]) as size, pg_temp.leased(size) as l;
+select is(steps || ' steps, ' || copies, format('2 steps, %s copies, %1$s stripped', size - 1), 'leased segments lose their payloads in one step') from leased;
+select cmp_ok(read, '<', 20.0 * size, 'which reads a few rows for each') from leased;
 
 select pg_temp.push('replaced', 'p', '{a,b}'), pg_temp.step('replaced', 1) \g /dev/null
 select queen.erase_drop_v1((select id from queen.queues where name = 'replaced'), 'p'), pg_temp.push('replaced', 'p', '{a,b}') \g /dev/null

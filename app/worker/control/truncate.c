@@ -14,13 +14,17 @@
 #include <stdio.h>
 
 PG_STATEMENT(truncate_statement, "partition_truncate",
-             "select status, answer, state, deleted, blob, frames, is_copy"
-             " from queen.partition_truncate_v1($1, $2, $3, $4::jsonb, $5, $6, $7)",
-             PG_TEXT, PG_TEXT, PG_INT8, PG_TEXT, PG_TEXT, PG_BYTEA, PG_BYTEA);
+             "select status, answer, case when coalesce(part.place, 1) = 1 then state end,"
+             " deleted, part.blob, part.frames, is_copy"
+             " from queen.partition_truncate_v1($1, $2, $3, $4::jsonb, $5, $6, $7) as step"
+             " left join unnest(step.blobs, step.frames)"
+             " with ordinality as part (blob, frames, place) on true",
+             PG_TEXT, PG_TEXT, PG_INT8, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_BYTEA);
 enum { STEP_STATUS, STEP_ANSWER, STEP_STATE, STEP_DELETED, STEP_BLOB, STEP_FRAMES, STEP_IS_COPY };
 
-enum { QUEUE, PARTITION, OPTIONS, STATE, HEAD, REST }; /* places in call.text */
-enum { BEFORE_OFFSET };                                /* in call.number */
+/* Places in call.text. HEADS holds an array of slices, one for each blob of the last step. */
+enum { QUEUE, PARTITION, OPTIONS, STATE, HEADS, REST };
+enum { BEFORE_OFFSET }; /* in call.number */
 
 #define OFFSET_MAX ((INT64_C(1) << 53) - 1)
 
@@ -39,28 +43,27 @@ static void truncate_build(struct pg_job *job, struct pg_params *params)
     pg_param_int8(params, call->number[BEFORE_OFFSET]);
     pg_param_text(params, call->text[OPTIONS]);
     pg_param_text(params, call->text[STATE]);
-    for (size_t part = HEAD; part <= REST; part++) {
-        if (call->text[part].n > 0)
-            pg_param_bytea(params, call->text[part]);
-        else
-            pg_param_null(params);
-    }
+    const struct slice *heads = (const void *)call->text[HEADS].p;
+    PG_ARRAY_IF(params, PG_BYTEA, call->text[HEADS].n / sizeof *heads, heads[i].n > 0, heads[i]);
+    if (call->text[REST].n > 0)
+        pg_param_bytea(params, call->text[REST]);
+    else
+        pg_param_null(params);
 }
 
-/* Prepares the parts for the next step. False if the boundary segment is damaged. */
-static bool truncate_split(struct admin_call *call, const PGresult *r)
+/* Splits the blob of a row. False if it is the boundary segment, and is damaged. */
+static bool truncate_split_row(struct admin_call *call, const PGresult *r, int row,
+                               struct slice *kept_head)
 {
     struct buf head = {0}, rest = {0};
     struct err err = {"it has too few frames"};
-    call->text[HEAD] = call->text[REST] = (struct slice){0};
-    if (pg_is_null(r, 0, STEP_BLOB))
-        return true;
-    bool is_copy = pg_get_bool(r, 0, STEP_IS_COPY);
-    bool is_split = segment_split(call->w->packer, call->w->unpacker, pg_get_bytes(r, 0, STEP_BLOB),
-                                  pg_get_int8(r, 0, STEP_FRAMES), &head, &rest, &err) &&
-                    (is_copy || rest.n > 0);
+    bool is_copy = pg_get_bool(r, row, STEP_IS_COPY);
+    bool is_split =
+        segment_split(call->w->packer, call->w->unpacker, pg_get_bytes(r, row, STEP_BLOB),
+                      pg_get_int8(r, row, STEP_FRAMES), &head, &rest, &err) &&
+        (is_copy || rest.n > 0);
     if (is_split) {
-        call->text[HEAD] = arena_copy(request_arena(call->r), buf_slice(&head));
+        *kept_head = arena_copy(request_arena(call->r), buf_slice(&head));
         call->text[REST] = arena_copy(request_arena(call->r), buf_slice(&rest));
     } else {
         logger_error("truncate", "cannot split a segment: %s", err.text);
@@ -68,6 +71,21 @@ static bool truncate_split(struct admin_call *call, const PGresult *r)
     buf_free(&head);
     buf_free(&rest);
     return is_split || is_copy;
+}
+
+/* Prepares the parts for the next step. False if the boundary segment is damaged. */
+static bool truncate_split(struct admin_call *call, const PGresult *r)
+{
+    call->text[HEADS] = call->text[REST] = (struct slice){0};
+    if (pg_is_null(r, 0, STEP_BLOB))
+        return true;
+    size_t count = (size_t)PQntuples(r);
+    struct slice *heads = arena_zarray(request_arena(call->r), count, sizeof *heads);
+    call->text[HEADS] = (struct slice){(const char *)heads, count * sizeof *heads};
+    for (size_t i = 0; i < count; i++)
+        if (!truncate_split_row(call, r, (int)i, &heads[i]))
+            return false;
+    return true;
 }
 
 static int truncate_render(struct admin_call *call, const PGresult *r, struct buf *body)

@@ -2,34 +2,34 @@
 --
 -- Parameters: p_options  {force, dryRun, override, partitionId}
 --             p_state    '', or `state` of the step before
---             p_head, p_rest  the parts of `blob` of the step before (segment_split()), or NULL.
---                 A copy that cannot be read has no parts, and is deleted.
+--             p_heads, p_rest  the parts of `blobs` of the step before (segment_split()). Only the
+--                 boundary segment has a rest. A copy that cannot be read has no head.
 --             p_step     segments of a step
 -- Returns:    status, answer  the HTTP answer; NULL = call again with `state`
 --             deleted  the messages that this step has deleted
---             blob, frames  the worker is to split this segment after so many messages
---             is_copy  the blob is a leased segment that is deleted already
+--             blobs, frames  aligned: the worker is to split each segment after so many messages
+--             is_copy  the blobs are leased segments that are deleted already
 -- Algorithm:  README.md
--- Tables:     queues, log_dlq, retired_partitions (read), log_old_txns (update, delete), those
---             of log_segment_split_v1 and truncate_cut_v1
+-- Tables:     queues, log_dlq, retired_partitions (read), those of log_segment_split_v1,
+--             truncate_cut_v1 and truncate_copies_strip_v1
 -- Locks, in order: that of age_limits_turn_v1, if a group will lose messages; log_partitions FOR NO
 --             KEY UPDATE; its cursors FOR UPDATE ascending by group; those of log_segment_split_v1
---             and truncate_cut_v1. Or one row of log_old_txns.
+--             and truncate_cut_v1. Or those of truncate_copies_strip_v1.
 create or replace function queen.partition_truncate_v1(
     p_queue text,
     p_partition text,
     p_before bigint,
     p_options jsonb,
     p_state text,
-    p_head bytea,
+    p_heads bytea[],
     p_rest bytea,
     p_step int default 1000,
     out status int,
     out answer text,
     out state text,
     out deleted bigint,
-    out blob bytea,
-    out frames bigint,
+    out blobs bytea[],
+    out frames bigint[],
     out is_copy boolean
 )
 language plpgsql
@@ -53,7 +53,7 @@ declare
     v_behind jsonb;
     v_start bigint;
     v_end bigint;
-    v_base bigint;
+    v_bases bigint[];
 begin
     deleted := 0;
 
@@ -96,7 +96,7 @@ begin
         deleted := greatest(p_before - v_start, 0);
         v_unfinished := v_behind;
     elsif c_has_work and (v_behind = '{}' or queen.age_limits_turn_v1()) then
-        perform queen.log_segment_split_v1(v_partition.id, p_before, c_digest, p_head, p_rest)
+        perform queen.log_segment_split_v1(v_partition.id, p_before, c_digest, p_heads[1], p_rest)
         where p_rest is not null;
         v_end := queen.truncate_step_end_v1(v_partition, p_before, p_step);
         if v_end is not null then
@@ -104,17 +104,9 @@ begin
             v_unfinished := queen.truncate_unfinished_v1(v_partition, v_end, v_unfinished);
             perform queen.truncate_cut_v1(v_partition, v_end);
         end if;
-    elsif c_state ? 'copy' and p_head is null then
-        delete from queen.log_old_txns copy
-        where copy.partition_id = v_partition.id
-          and copy.base_offset = (c_state ->> 'copy')::bigint
-          and sha256(copy.blob) = c_digest;
-    elsif c_state ? 'copy' then
-        update queen.log_old_txns copy
-        set blob = p_head, ids_only = true
-        where copy.partition_id = v_partition.id
-          and copy.base_offset = (c_state ->> 'copy')::bigint
-          and sha256(copy.blob) = c_digest;
+    elsif c_state ? 'copies' then
+        perform queen.truncate_copies_strip_v1(
+            v_partition.id, (c_state ->> 'copies')::bigint[], p_heads);
     end if;
 
     -- 4. Say how to go on, if anything is left.
@@ -122,16 +114,16 @@ begin
         v_end := queen.truncate_step_end_v1(v_partition, p_before, 1);
         if v_end is null then
             select *
-            into v_base, frames, blob, is_copy
-            from queen.truncate_handout_v1(v_partition.id, p_before);
+            into v_bases, frames, blobs, is_copy
+            from queen.truncate_handout_v1(v_partition.id, p_before, p_step);
         end if;
-        if v_end is not null or blob is not null then
+        if v_end is not null or blobs is not null then
             state := jsonb_strip_nulls(jsonb_build_object(
                 'partitionId', v_partition.id,
                 'deleted', (c_state ->> 'deleted')::bigint + deleted,
                 'unfinished', v_unfinished,
-                'digest', sha256(blob),
-                'copy', case when is_copy then v_base end));
+                'digest', case when not is_copy then sha256(blobs[1]) end,
+                'copies', case when is_copy then v_bases::text end));
             return;
         end if;
         perform queen.await_standby_v1();
