@@ -6,7 +6,8 @@
 -- Algorithm:  whether a segment is consumed stands in the cursors, which no index follows, so this walks
 --             the partitions with something old enough in id order, a bounded number per step, and goes on
 --             where the last step ended (system_state 'retention_walk'). A backlog that nobody has consumed
---             costs two index probes per partition and walk. upkeep_until_v1 ends the step.
+--             costs two index probes per partition and walk. upkeep_until_v1 ends the loop, and
+--             log_retention_plain_v1 takes some of the rest.
 -- Tables:     queues, log_catalog, log_consumers (read), log_partitions (update), log_segments (delete),
 --             retention_history (insert), system_state (upsert), those of log_spare_v1
 -- Locks, in order: advisory (try), log_partitions FOR NO KEY UPDATE SKIP LOCKED ascending by id, system_state.
@@ -26,6 +27,8 @@ declare
     v_started constant timestamptz := clock_timestamp();
     v_found timestamptz;
     v_until timestamptz;
+    v_rest uuid[]; -- for which the loop had no time
+    v_befores timestamptz[];
 begin
     if not exists (select from queen.log_catalog p where p.oldest_live_at is not null) then
         return 0; -- however many queues there are
@@ -62,8 +65,12 @@ begin
         join queen.queues q on q.id = p.queue_id
         order by p.id
     loop
-        v_more := clock_timestamp() > v_until;
-        exit when v_more;
+        v_more := v_rest is not null or clock_timestamp() > v_until;
+        if v_more then
+            v_rest := v_rest || v_row.id;
+            v_befores := v_befores || v_row.before;
+            continue;
+        end if;
         v_seen := v_seen + 1;
         v_found := clock_timestamp();
         select * into v_cut from queen.log_retention_cut_v1(v_row.id, null, v_row.before, p_max_segments);
@@ -81,6 +88,10 @@ begin
         exit when v_more; -- the next step takes the rest of this partition first
         v_after := v_row.id;
     end loop;
+    if v_rest is not null then
+        v_total := v_total + queen.log_retention_plain_v1(
+            v_rest, v_befores, null, array_fill(text 'completed_retention', array[cardinality(v_rest)]));
+    end if;
     insert into queen.system_state (key, value)
     values ('retention_walk', jsonb_build_object('after', case when v_more or v_seen = p_max_partitions then v_after end))
     on conflict (key) do update set value = excluded.value, updated_at = now();

@@ -7,7 +7,7 @@
 --             maxWaitTimeSeconds ago, which needs no switch and ignores leases. The work list is the index
 --             (queue_id, oldest_live_at), read from queue to queue: the cost follows the queues that hold
 --             anything, not the partitions and not the queues that are empty.
---             upkeep_until_v1 ends the step.
+--             upkeep_until_v1 ends the loop, and log_retention_plain_v1 takes the rest.
 --             A step deletes either by age or by size, which keeps its locks in order. Chance decides
 --             which is tried first, so neither starves the other.
 -- Tables:     queues, log_catalog (read), log_partitions (update), log_segments (delete), retention_history (insert),
@@ -26,6 +26,9 @@ declare
     v_started timestamptz;
     v_found timestamptz;
     v_until timestamptz;
+    v_rest uuid[]; -- for which the loop had no time
+    v_befores timestamptz[];
+    v_kinds text[];
 begin
     if not queen.age_limits_turn_v1() then
         return 0;
@@ -71,7 +74,12 @@ begin
         cross join lateral queen.log_catalog_v1(d.id) as p
         order by p.id
     loop
-        exit when clock_timestamp() > v_until;
+        if v_rest is not null or clock_timestamp() > v_until then
+            v_rest := v_rest || v_row.id;
+            v_befores := v_befores || v_row.before;
+            v_kinds := v_kinds || v_row.kind;
+            continue;
+        end if;
         v_found := clock_timestamp();
         select * into v_cut from queen.log_retention_cut_v1(v_row.id, v_row.before, null, p_max_segments);
         if v_cut.segments > 0 then
@@ -85,6 +93,9 @@ begin
             v_total := v_total + 1;
         end if;
     end loop;
+    if v_rest is not null then
+        v_total := v_total + queen.log_retention_plain_v1(v_rest, v_befores, null, v_kinds);
+    end if;
     if v_total = 0 and not c_size_first then
         return queen.log_retention_size_v1(p_max_partitions, p_max_segments);
     end if;

@@ -6,9 +6,11 @@
 -- Returns:    segments deleted, plus partitions spared
 -- Algorithm:  all of them must go, so the order is free. It waits for the first partition, because
 --             a partition that outgrows a limit is often one that pushes hold all the time.
--- Tables:     retention_history (insert), those of log_retention_cut_v1 and log_spare_v1
+-- Tables:     retention_history (insert), those of log_retention_cut_v1, log_spare_v1 and
+--             log_retention_plain_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE ascending by id, waiting at most 0.1 s for the
---             first and skipping the others; after each, those of log_retention_cut_v1
+--             first and skipping the others; after each, those of log_retention_cut_v1; those of
+--             log_retention_plain_v1
 create or replace function queen.log_size_cut_v1(
     p_partition_ids uuid[], p_end_offsets bigint[], p_started timestamptz
 )
@@ -22,6 +24,8 @@ declare
     v_found timestamptz := clock_timestamp();
     v_until timestamptz;
     v_total bigint := 0;
+    v_rest uuid[]; -- for which the loop had no time
+    v_uptos bigint[];
 begin
     for v_chosen in
         select segment.partition_id as id,
@@ -32,7 +36,13 @@ begin
         group by segment.partition_id
         order by segment.partition_id
     loop
-        exit when v_total > 0 and clock_timestamp() > v_until;
+        if v_total > 0 and clock_timestamp() > v_until then
+            if v_chosen.end_offset is not null then
+                v_rest := v_rest || v_chosen.id;
+                v_uptos := v_uptos || v_chosen.end_offset;
+            end if;
+            continue;
+        end if;
         if v_chosen.is_first then
             perform queen.log_partition_await_v1(v_chosen.id);
             v_until := queen.upkeep_until_v1(p_started, v_found) + (clock_timestamp() - v_found);
@@ -54,6 +64,11 @@ begin
             v_total := v_total + 1;
         end if;
     end loop;
+    if v_rest is not null then
+        v_total := v_total + queen.log_retention_plain_v1(
+            v_rest, array_fill(timestamptz 'infinity', array[cardinality(v_rest)]), v_uptos,
+            array_fill(text 'retention', array[cardinality(v_rest)]));
+    end if;
     return v_total;
 end
 $$;

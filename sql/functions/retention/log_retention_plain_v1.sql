@@ -1,0 +1,122 @@
+-- log_retention_plain_v1: log_retention_cut_v1 for many partitions at once, as far as they are plain
+-- (README.md). It leaves the others unchanged.
+--
+-- Parameters: aligned, of which it takes the first c_most_partitions:
+--             p_partition_ids
+--             p_befores  the segments from before this time go
+--             p_uptos    but none beyond this offset; NULL = no bound
+--             p_kinds    for retention_history. With completed_retention, only consumed ones go.
+-- Returns:    segments deleted
+-- Tables:     queues, log_segments (read), log_consumers (update), retention_history (insert),
+--             those of groups_unfinished_v1, group_loss_add_v1 and log_segments_delete_v1
+-- Locks, in order: log_partitions FOR NO KEY UPDATE and log_consumers FOR UPDATE, both SKIP LOCKED,
+--             so the caller may hold others; those of group_loss_add_v1
+create or replace function queen.log_retention_plain_v1(
+    p_partition_ids uuid[], p_befores timestamptz[], p_uptos bigint[], p_kinds text[]
+)
+returns bigint
+language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
+as $$
+declare
+    c_most_partitions constant int := 100;
+    c_most_segments constant int := 16; -- of a partition
+    c_most_bytes constant int := 64 << 10; -- of a partition
+    v_locked uuid[];
+    v_ids uuid[];
+    v_ends bigint[];
+    v_kinds text[];
+    v_cursors tid[];
+    v_segments bigint;
+begin
+    v_locked := queen.log_partitions_lock_v1(p_partition_ids[:c_most_partitions], false);
+
+    -- 1. Find the plain partitions, and lock their cursors that lose messages.
+    with due as materialized (
+        select part as stored, given.kind, least(allowed.end_offset, given.upto) as end_offset
+        from unnest(p_partition_ids, p_befores, p_uptos, p_kinds) as given (id, before, upto, kind)
+        cross join lateral queen.log_partition_v1(given.id) as part
+        join queen.queues queue on queue.id = part.queue_id
+        cross join lateral queen.log_retention_end_v1(
+            part.id,
+            case when given.kind <> 'completed_retention' then given.before end,
+            case when given.kind = 'completed_retention' then given.before end,
+            c_most_segments) as allowed (end_offset)
+        where given.id = any (v_locked)
+          and allowed.end_offset is not null
+          and not queen.queue_has_jobs_v1(queue)
+          and not starts_with(queen.partition_label_v1(part.name), 'Default')
+    ), plain as materialized (
+        select (due.stored).id, due.end_offset, due.kind, readers.places
+        from due
+        cross join lateral (
+            select array_agg(held.place) filter (where held.place is not null) as places,
+                   count(*) filter (
+                       where (reader.cursor).jobs_floor is not null
+                          or loser.loses and held.place is null) as obstacles
+            from queen.log_cursors_v1(due.stored) as reader
+            cross join lateral (
+                select (reader.cursor).committed is not null
+                   and (reader.committed < due.end_offset
+                        or (reader.cursor).batch_end is not null
+                           and (reader.cursor).attempt_offset <= due.end_offset) as loses
+            ) as loser
+            left join lateral (
+                select consumer.ctid as place
+                from queen.log_cursor_row_v1((due.stored).id, reader.consumer_group) as seen,
+                     queen.log_consumers consumer
+                where loser.loses
+                  and consumer.ctid = seen.place
+                  and consumer.batch_end is null
+                  and consumer.batch_retry_count = 0
+                  and (consumer.released_at > clock_timestamp()) is not true
+                for update of consumer skip locked
+            ) as held on true
+        ) as readers
+        where readers.obstacles = 0
+          and c_most_bytes >= (
+              select sum(length(segment.blob))
+              from queen.log_segments segment
+              where segment.partition_id = (due.stored).id and segment.base_offset <= due.end_offset
+          )
+    )
+    select array_agg(plain.id), array_agg(plain.end_offset), array_agg(plain.kind),
+           array(select unnest(each.places) from plain as each)
+    into v_ids, v_ends, v_kinds, v_cursors
+    from plain;
+    if v_ids is null then
+        return 0;
+    end if;
+
+    -- 2. Count the losses, and update the cursors for the reason of log_retention_cursors_v1.
+    perform queen.group_loss_add_v1(
+        part.queue_id, behind.id, sum(behind.messages)::bigint, min(head.created_at))
+    from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
+    cross join lateral queen.log_partition_v1(cut.id) as part
+    cross join lateral queen.groups_unfinished_v1(row(part.*), cut.end_offset) as behind
+    cross join lateral queen.log_head_v1(
+        cut.id, least(behind.committed + 1, cut.end_offset)) as head
+    where cut.kind <> 'completed_retention'
+    group by part.queue_id, behind.id;
+    update queen.log_consumers consumer
+    set shelved = queen.log_unshelve_v1(row(consumer.*))
+    where consumer.ctid = any (v_cursors);
+
+    -- 3. Record the segments, and delete them.
+    with recorded as (
+        insert into queen.retention_history (queue_id, retention_type, segments, messages)
+        select catalog.queue_id, cut.kind, count(*),
+               sum(segment.end_offset - segment.base_offset + 1)
+        from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
+        cross join lateral queen.log_catalog_v1(cut.id) as catalog
+        join queen.log_segments segment
+            on segment.partition_id = cut.id and segment.base_offset <= cut.end_offset
+        group by catalog.queue_id, cut.kind
+        returning retention_history.segments
+    )
+    select sum(recorded.segments) into v_segments from recorded;
+    perform queen.log_segments_delete_v1(v_ids, v_ends, p_step => null);
+    return v_segments;
+end
+$$;
