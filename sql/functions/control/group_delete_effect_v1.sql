@@ -4,8 +4,8 @@
 -- Parameters: p_restart  as group_restart_v1 returns it
 -- Algorithm:  a conflating group receives only a partition's newest message, which is a repeat only
 --             if it had consumed or leased it.
--- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1
---             and jobs_move_v1 (read)
+-- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1,
+--             jobs_few_v1 and jobs_move_v1 (read)
 -- Locks:      none
 create or replace function queen.group_delete_effect_v1(
     p_group queen.log_groups,
@@ -52,8 +52,27 @@ begin
     cross join lateral queen.lease_messages_v1(
         row(c.*), greatest(s.target + 1, p.log_start), now()) as l (leased)
     left join lateral (
-        select *
-        from queen.jobs_move_v1(row(p.*), row(c.*), p_group.id, s.target, true)
+        select moved.*
+        from (
+            -- A few open rows are counted here, because a call for each partition is costly.
+            select bool_and(job.is_few and job.due_at < 'infinity') is true as suffices,
+                   count(*) filter (where job.is_passed and not job.comes_again) as skipped,
+                   -count(*) filter (where job.is_passed and job.comes_again) as redelivered
+            from (
+                select stored.*,
+                       stored."offset" <= greatest(c.committed, p.log_start - 1) as is_passed,
+                       stored."offset" > greatest(s.target, p.log_start - 1) as comes_again
+                from queen.jobs_few_v1(p_group.id, p.id, c.jobs_floor) as stored
+            ) as job
+        ) as few
+        cross join lateral (
+            select few.skipped, few.redelivered
+            where few.suffices
+            union all
+            select many.skipped, many.redelivered
+            from queen.jobs_move_v1(row(p.*), row(c.*), p_group.id, s.target, true) as many
+            where not few.suffices
+        ) as moved
         where c.jobs_floor is not null
         offset 0
     ) as j on true

@@ -56,9 +56,12 @@ as $$
     cross join lateral queen.log_cursors_v1(row(p.*)) as c
     cross join lateral (select greatest(c.committed + 1, p.log_start) as head) as w
     left join lateral (
-        select *
-        from queen.job_figures_v1(
-            p.id, array[c.group_id], array[w.head], array[(c.cursor).jobs_floor])
+        -- A subquery in an argument would keep the function from being inlined.
+        select figures.*
+        from (select w.head offset 0) as known,
+             queen.job_figures_v1(
+                 p.id, array[c.group_id], array[known.head], array[(c.cursor).jobs_floor]
+             ) as figures
         where (c.cursor).jobs_floor is not null
         offset 0
     ) as j on true

@@ -46,10 +46,11 @@ as $$
             select greatest(consumer.committed + 1, partition.log_start) as wanted
         ) as unread
         left join lateral (
-            select *
-            from queen.job_figures_v1(
-                partition.id, array[coalesce(consumer.group_id, 0)], array[unread.wanted],
-                array[coalesce((consumer.cursor).jobs_floor, 'infinity')])
+            select figures.*
+            from (select unread.wanted offset 0) as known, -- as in cursor_lag_v1
+                 queen.job_figures_v1(
+                     partition.id, array[coalesce(consumer.group_id, 0)], array[known.wanted],
+                     array[coalesce((consumer.cursor).jobs_floor, 'infinity')]) as figures
             where (consumer.cursor).jobs_floor is not null
                or (consumer.group_id is null and queen.job_partition_is_v1(partition.id))
             offset 0

@@ -269,19 +269,41 @@ begin
                    job.blob, job.is_renewed, wanted.unlisted
             from (
                 select chosen.only_offset as "offset", 0 as unlisted
-                where not p_by_cause or chosen.only_offset is not null
+                where not p_by_cause or chosen.only_offset is not null or chosen.open <= p_limit
                 union all
                 select sample."offset", sample.unlisted
                 from queen.why_rows_by_cause_v1(
                     chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now,
                     p_limit::bigint + p_offset) as sample
-                where p_by_cause and chosen.only_offset is null
+                where p_by_cause and chosen.only_offset is null and chosen.open > p_limit
             ) as wanted
-            cross join queen.replay_first_v1(
-                chosen.partition_id, chosen.consumer_group, chosen.jobs_floor) as replay
-            cross join lateral queen.why_rows_v1(
-                chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, wanted."offset",
-                p_limit::bigint + p_offset) as job
+            cross join lateral (
+                select case
+                    when chosen.next_at is not null
+                        then (
+                            queen.replay_first_v1(
+                                chosen.partition_id, chosen.consumer_group, chosen.jobs_floor)
+                        ).paused_until
+                end as paused_until
+                offset 0
+            ) as replay
+            -- A few rows of an ordered partition are not worth a call.
+            cross join lateral (
+                select chosen.open <= 16 and not queen.job_partition_is_v1(chosen.partition_id)
+            ) as size (is_small)
+            cross join lateral (
+                select *
+                from queen.why_rows_page_v1(
+                    chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, wanted."offset",
+                    wanted."offset", p_limit::bigint + p_offset)
+                where size.is_small
+                union all
+                select *
+                from queen.why_rows_v1(
+                    chosen.group_id, chosen.partition_id, chosen.jobs_floor, v_now, wanted."offset",
+                    p_limit::bigint + p_offset)
+                where not size.is_small
+            ) as job
             where chosen.open > 0
         ) as item
         cross join lateral queen.why_crash_loop_v1(

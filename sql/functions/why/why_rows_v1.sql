@@ -68,69 +68,8 @@ begin
 
     -- 2. Describe the rows of the page.
     return query
-    select job."offset" as head,
-           coalesce(
-               job.copied_at,
-               (
-                   select segment.created_at
-                   from queen.log_head_v1(p_partition_id, job."offset") as segment
-               )) as oldest,
-           job.failing, job.attempts,
-           job.failures as retries_used,
-           job.state = 'ready' and job.leased_at is not null as lease_expired,
-           job.expiries_now as expiries,
-           case when job.leased_at is not null then job."offset" end as batch_end,
-           job.error as last_error,
-           case job.state
-               when 'running' then 'leased'
-               when 'retrying'
-                   then case
-                       when (job.reprieve).deadline is null then 'retry_pause'
-                       else 'crash_loop'
-                   end
-           end as reason,
-           case when job.state = 'running' then job.due_at end as leased_until,
-           case when job.state = 'retrying' then job.due_at end as paused_until,
-           queen.why_renews_v1(job.leased_at, job.renewed_at, job.due_at, p_now) as is_renewed,
-           job.blob,
-           job.expiries_now - job.late_ack_expiries as expiries_since_late_ack,
-           case when job.leased_at is not null then job.worker_id collate "default" end as lease_id
-    from (
-        -- 2a. Choose the page from all open rows, or from those up to v_upto.
-        select candidate."offset",
-               candidate.ended_at is not null
-               or candidate.leased_at is not null
-               and (candidate.due_at < p_now
-                    or (
-                        select job_row.attempts > 1
-                        from queen.job_row_v1(
-                            p_group_id, p_partition_id, candidate."offset") as job_row
-                    )) as failing
-        from (
-            select open_job."offset", open_job.due_at, open_job.leased_at, open_job.ended_at
-            from queen.jobs_open_v1(p_group_id, p_partition_id, p_floor) as open_job
-            where v_upto is null
-            union all
-            (
-                select log_jobs."offset", log_jobs.due_at, log_jobs.leased_at, log_jobs.ended_at
-                from queen.log_jobs
-                where log_jobs.group_id = p_group_id
-                  and log_jobs.partition_id = p_partition_id
-                  and log_jobs."offset" between coalesce(p_offset, 0) and v_upto
-                  and (log_jobs.due_at < 'infinity') is true
-                order by log_jobs."offset"
-            )
-        ) as candidate
-        order by failing desc, candidate."offset"
-        limit p_limit
-    ) as page
-    -- 2b. Read each chosen row in full.
-    cross join lateral (
-        select job_row.*, page.failing,
-               queen.job_state_v1(job_row, p_now) as state,
-               queen.job_error_v1(job_row) as error,
-               queen.job_expiries_v1(job_row, p_now) as expiries_now
-        from queen.job_row_v1(p_group_id, p_partition_id, page."offset") as job_row
-    ) as job;
+    select *
+    from queen.why_rows_page_v1(
+        p_group_id, p_partition_id, p_floor, p_now, p_offset, v_upto, p_limit);
 end
 $$;
