@@ -194,6 +194,7 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
         turn->answer = jobs ? BOARD_JOBS : BOARD_TAKEN;
     } else if (serves) {
         turn->answer = BOARD_EMPTY;
+        turn->contested = list->queues[ENTRY_CLAIMED].first != 0 && now - list->shared < trust;
         turn->sure = sure && !(terms.peek && list_claims_uncounted_jobs(v, list));
         turn->again_ms = turn->ask ? (int64_t)(trust / MS) : list_pause_ms(list, sure, now);
         int64_t idle_ms = idle_pause_ms(now - list->began, trust, counts);
@@ -324,6 +325,8 @@ static void list_served(const struct board_visit *v, struct board_list *list,
         return;
     }
     board_entry_move(v, e, lease == 0 ? ENTRY_READY : ENTRY_LEASED, false);
+    if (lease == 0)
+        list->shared = e->since;
     if (lease != 0 && e->since + lease < list->due)
         list->due = e->since + lease;
 }

@@ -42,6 +42,7 @@ struct board_queue {
 struct board_list {
     struct board_key key;
     uint64_t asked;   /* somebody was told to ask PostgreSQL */
+    uint64_t shared;  /* a claim without a lease last left messages in its partition */
     uint64_t looked;  /* the moment that its last answer is about; 0 = there was none */
     uint64_t began;   /* the same of the first part of that answer */
     uint64_t worked;  /* how long PostgreSQL needed for its parts, when there were several */

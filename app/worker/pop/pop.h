@@ -67,6 +67,9 @@ enum pop_policy {
     POP_MIXED,     /* the queues of a pop by labels differ */
 };
 
+/* SQL gives this retry time for rows that another call has locked. */
+enum { POP_SOON_MS = 20 };
+
 /* When to try again, according to the entries that have given nothing. */
 struct pop_recheck {
     int64_t after_ms; /* 0: at once; -1: after a wake-up */
@@ -157,6 +160,7 @@ enum pop_claim_status {
     CLAIM_EMPTY,     /* nothing is claimable; attempt.recheck says when that may change */
     CLAIM_TOO_FEW,   /* minPopWaitTime holds the messages back for retry_after_ms */
     CLAIM_MISSED,    /* what the ready board suggested had nothing */
+    CLAIM_OVERTAKEN, /* a call with autoAck went first, and has left messages */
     CLAIM_TOO_LARGE, /* SQL leased nothing, because the answer would take answer_bytes */
     CLAIM_UNDECIDED, /* the statement could not serve this call, which goes on with next_step */
     CLAIM_RESOLVED,  /* the statement has found the queues of its labels */

@@ -33,7 +33,7 @@
 --             others a comparison. Job partitions come first, because their claims may wait (job_pop_v2).
 -- Tables:     queues, consumer_groups_metadata, log_partitions, log_segments, log_consumers
 -- Locks, in order: new queues rows (log_queue_create_v1), those of log_group_register_v1, job_pop_v2 and log_pop_autopilot_v1, then
---             log_consumers FOR UPDATE SKIP LOCKED, and those of log_pop_admit_v1.
+--             log_consumers FOR UPDATE SKIP LOCKED, if that gave nothing that of pop_auto_ack_await_v1, and those of log_pop_admit_v1.
 create or replace function queen.log_pop_multi_v1(p_queues text[], p_partitions text[], p_groups text[],
                                                   p_budgets int[], p_max_partitions int[],
                                                   p_lease_seconds int[], p_workers text[],
@@ -134,10 +134,15 @@ begin
 
     select * into v_claim_targets, v_target_ids, v_target_partitions, v_target_groups
     from queen.pop_targets_v1(v_ids, p_partitions, p_groups, v_registered, v_holds);
-    select array_agg(t.claim), array_agg(t.partition_id) into v_claims, v_partitions
-    from queen.log_pop_take_v1(array(select generate_series(1, cardinality(v_target_ids))), v_target_ids,
-                               v_target_partitions, v_target_groups, v_claim_targets, v_budgets,
-                               v_max_partitions, v_known_claims, v_known_ids) as t;
+    for v_try in 1 .. 2 loop
+        select array_agg(t.claim), array_agg(t.partition_id) into v_claims, v_partitions
+        from queen.log_pop_take_v1(array(select generate_series(1, cardinality(v_target_ids))), v_target_ids,
+                                   v_target_partitions, v_target_groups, v_claim_targets, v_budgets,
+                                   v_max_partitions, v_known_claims, v_known_ids) as t;
+        exit when v_claims is not null or v_try = 2 or false = all (p_auto_ack)
+            or array_position(v_registered, null) is not null;
+        exit when not queen.pop_auto_ack_await_v1(v_claim_targets, p_auto_ack, v_target_ids, v_target_partitions, v_target_groups);
+    end loop;
     if v_holds is not null and v_claims is not null then
         select * into v_holds, v_claims, v_partitions
         from queen.pop_hold_again_v1(v_ids, p_partitions, p_groups, v_budgets, v_waits, v_conflation, p_hold_ms, v_holds, v_claims, v_partitions);

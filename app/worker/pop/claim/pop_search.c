@@ -113,6 +113,36 @@ static struct pop_claim search_list_result(const struct pop_search *search, stru
 
 /* The result of the statement */
 
+/* A statement serves a partition once. Without a lease, it is free again for the next call. */
+static bool call_can_follow(const struct pop_call *call, const struct pop_call *served)
+{
+    const struct board_key *key = &call->attempt.target.key, *other = &served->attempt.target.key;
+    return pop_call_auto_commits(call) && pop_call_auto_commits(served) &&
+           key->queue == other->queue && key->group == other->group;
+}
+
+/* Marks the calls that got nothing, while another with autoAck has left messages for them. */
+static void search_find_followers(const struct pop_search *search, const PGresult *r,
+                                  bool follows[static POP_SEARCH_MAX])
+{
+    const struct pop_call *leaders[POP_SEARCH_MAX];
+    size_t count = 0;
+    for (int row = 0; row < PQntuples(r); row++) {
+        size_t i = (size_t)pg_get_int4(r, row, POP_CLAIM) - 1;
+        if (i >= search->count || !pop_call_auto_commits(search->calls[i]))
+            continue;
+        const struct pop_call *call = search->calls[i];
+        int64_t retry_ms = pop_row_retry_ms(r, row);
+        if (row_is_empty(r, row)) {
+            for (size_t k = 0; k < count && retry_ms > 0 && retry_ms <= POP_SOON_MS; k++)
+                follows[i] |= call_can_follow(call, leaders[k]);
+        } else if (retry_ms == 0 && !pop_row_is_job(r, row) &&
+                   (count == 0 || leaders[count - 1] != call)) {
+            leaders[count++] = call;
+        }
+    }
+}
+
 static void search_report_rows(struct pop_search *search, const PGresult *r)
 {
     struct pop_call *only = search->calls[0];
@@ -124,16 +154,23 @@ static void search_report_rows(struct pop_search *search, const PGresult *r)
     if (PQntuples(r) > 0 && !pg_is_null(r, 0, POP_PARTITION_ID) && pop_row_is_job(r, 0))
         worker_gather(only->w, &search->line->pacer, SHARED_CLAIMS, search->count);
     size_t reported = 0;
+    bool follows[POP_SEARCH_MAX] = {};
+    search_find_followers(search, r, follows);
     for (int first = 0, last; first < PQntuples(r); first = last, reported++) {
         size_t i = (size_t)pg_get_int4(r, first, POP_CLAIM) - 1;
         if (i >= search->count || search->calls[i] == NULL)
             die("log_pop_multi_v1 answered claim %zu of %zu out of order", i + 1, search->count);
         last = pop_rows_end(r, first, i);
+        if (follows[i])
+            continue;
         pop_report(search->calls[i], search_result(search, search->calls[i], r, first, last));
         search->calls[i] = NULL;
     }
     if (reported != search->count)
         die("log_pop_multi_v1 answered %zu of %zu claims", reported, search->count);
+    for (size_t i = search->count; i-- > 0;) /* each goes to the front of its line */
+        if (follows[i])
+            pop_report(search->calls[i], (struct pop_claim){.status = CLAIM_OVERTAKEN});
 }
 
 static void search_report_failure(const struct pop_search *search, const struct pg_outcome *outcome)

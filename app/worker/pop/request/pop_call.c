@@ -80,9 +80,9 @@ enum {
     POP_NO_CONNECTION_MS = 5000, /* the deadline of a pop without wait */
     POP_MARGIN_MS = 250,         /* only a poll's first claim starts so close to the deadline */
     POP_GRACE_MS = 2000,         /* a claim may end so long after it; clients allow five seconds */
-    POP_SOON_MS = 20,            /* a retry time up to this is worth backing off for */
     POP_SEEDING_MS = 2000,       /* a pop backs off for so long while SQL creates its cursors */
     POP_LOCKED_MS = 250,         /* and for so long while others have locked its rows */
+    POP_TURNS_MS = 2000,         /* with autoAck, where those may be taking turns on a backlog */
     POP_MISSES_MAX = 3,          /* SQL searches after so many empty claims of named partitions */
 };
 
@@ -207,8 +207,9 @@ static bool call_back_off(struct pop_call *call, int64_t retry_after_ms)
     uint64_t spent_ms = now - *since_ms;
     if (call->request->trusts_board || call->client == NULL || call->w->stopping)
         return false;
+    uint64_t locked_ms = call->request->auto_ack ? POP_TURNS_MS : POP_LOCKED_MS;
     if (retry_after_ms < 0 || retry_after_ms > POP_SOON_MS ||
-        spent_ms >= (seeding ? POP_SEEDING_MS : POP_LOCKED_MS))
+        spent_ms >= (seeding ? POP_SEEDING_MS : locked_ms))
         return false;
     call_move(call, POP_BACKING_OFF);
     call_set_timer(call, now + 1 + spent_ms);
@@ -270,6 +271,16 @@ static void call_retry(struct pop_call *call, enum pop_step step)
         call_end_empty(call);
 }
 
+/* The short deadline of a pop without wait is meant for an outage, which this is not. */
+static void call_extend_deadline(struct pop_call *call)
+{
+    const struct pop_request *request = call->request;
+    uint64_t patient_ms = request->started_ms + (uint64_t)call->w->settings.request_timeout_ms;
+    if (!request->wait && !request->of_ack && call->wait.deadline_ms < patient_ms)
+        call->wait.deadline_ms = patient_ms;
+    call_set_timer(call, call->wait.deadline_ms);
+}
+
 /* The ready board was wrong. The call asks it again, and in the end lets SQL search. */
 static void call_missed(struct pop_call *call)
 {
@@ -281,6 +292,14 @@ static void call_missed(struct pop_call *call)
     }
     bool gives_up_board = ++call->attempt.misses >= POP_MISSES_MAX;
     call_retry(call, gives_up_board ? POP_SEARCH_ALL : pop_attempt_first_step(call));
+}
+
+/* The call is next, and has not been kept waiting by a lock or an outage. */
+static void call_overtaken(struct pop_call *call)
+{
+    call->wait.locked_since_ms = 0;
+    call_extend_deadline(call);
+    call_retry(call, POP_SEARCH_ONE);
 }
 
 /* The queues tried so far are empty. The call tries again if others may have work. */
@@ -300,12 +319,7 @@ static void call_too_large(struct pop_call *call, size_t answer_bytes)
     const struct pop_request *request = call->request;
     call->attempt.answer_bytes = answer_bytes;
     call->wait.has_checked = false; /* or on_turn() could park a poll as too late */
-
-    /* The short deadline of a pop without wait is meant for an outage, which this is not. */
-    uint64_t patient_ms = request->started_ms + (uint64_t)w->settings.request_timeout_ms;
-    if (!request->wait && !request->of_ack && call->wait.deadline_ms < patient_ms)
-        call->wait.deadline_ms = patient_ms;
-    call_set_timer(call, call->wait.deadline_ms);
+    call_extend_deadline(call);
 
     if (answer_bytes > (size_t)answer_room_most(w)) {
         call->attempt.step = pop_attempt_search_step(call);
@@ -463,6 +477,9 @@ static void on_claimed(struct pop_call *call, struct pop_claim claim)
         break;
     case CLAIM_MISSED:
         call_missed(call);
+        break;
+    case CLAIM_OVERTAKEN:
+        call_overtaken(call);
         break;
     case CLAIM_TOO_LARGE:
         call_too_large(call, claim.answer_bytes);
