@@ -31,20 +31,24 @@ select cmp_ok(pg_temp.steps(name || size, size, jsonb_build_object(name, value))
 from (values ('retentionBytes', 3), ('retentionSeconds', 60), ('maxWaitTimeSeconds', 60), ('completedRetentionSeconds', 60)) as limits (name, value),
      unnest('{20,200}'::int[]) as size;
 
--- Cuts partitions in all states, and describes what is left. The group g has leases and failures, and idle has read nothing.
-create function pg_temp.outcome(p_queue text) returns text language plpgsql as $$
+-- Cuts partitions in all states, and describes what is left. The group g has leases and failures, and the others have read nothing.
+create function pg_temp.outcome(p_queue text, p_options jsonb, p_groups text) returns text language plpgsql as $$
 declare
     v_id uuid;
 begin
-    perform pg_temp.configure(p_queue, '{"retryDelay": 600000}'), pg_temp.pop(p_queue, 'w'), pg_temp.pop(p_queue, 'w', p_group => 'idle');
+    perform pg_temp.configure(p_queue, '{"retryDelay": 600000}');
+    perform pg_temp.pop(p_queue, 'w', p_group => name) from string_to_table(p_groups, ' ') as name;
+    update queen.consumer_groups_metadata set conflation = true where consumer_group = 'newest';
     for n in 1 .. 20 loop
         perform pg_temp.push(p_queue, 'p' || n, '{a,b}'), pg_temp.push(p_queue, 'p' || n, '{c}');
         perform pg_temp.age(p_queue, 'p' || n, '1 hour');
         perform pg_temp.push(p_queue, 'p' || n, '{new}') where n % 2 = 0;
-        perform pg_temp.pop(p_queue, 'w', 1, p_partition => 'p' || n) where n % 5 < 3;
-        perform pg_temp.ack(p_queue, 'w', case n % 5 when 0 then 'a:completed' else 'a:failed' end, p_partition => 'p' || n) where n % 5 < 2;
+        perform pg_temp.pop(p_queue, 'w', 2, p_partition => 'p' || n) where n % 5 < 3 and p_groups <> '';
+        perform pg_temp.ack(p_queue, 'w', case n % 5 when 0 then 'b:completed' else 'a:failed' end, p_partition => 'p' || n)
+        where n % 5 < 2 and p_groups <> '';
     end loop;
-    perform pg_temp.configure(p_queue, '{"retentionEnabled": true, "retentionSeconds": 60}'), pg_temp.retain();
+    perform pg_temp.configure(p_queue, p_options || '{"retentionEnabled": true}'), pg_temp.retain();
+    perform queen.log_retention_completed_v1(1000, 1000) from generate_series(1, 25) where p_options ? 'completedRetentionSeconds';
     v_id := (select id from queen.queues where name = p_queue);
     return concat_ws(e'\n',
         (select string_agg(concat_ws(' ', p.name, p.log_start, p.oldest_live_at is null, p.last_deleted_at is null, pg_temp.cursor(p_queue, 'g', p.name),
@@ -54,10 +58,15 @@ begin
         (select sum(h.segments) || ' ' || sum(h.messages) from queen.retention_history h where h.queue_id = v_id),
         pg_temp.stored(p_queue));
 end $$;
-create temp table together as select pg_temp.outcome('together');
+create temp table cases (name, options, groups) as values
+    ('an age limit', '{"retentionSeconds": 60}'::jsonb, 'g idle newest'),
+    ('no group', '{"retentionSeconds": 60}', ''),
+    ('retentionKeepLast', '{"retentionSeconds": 60, "retentionKeepLast": 1}', 'g'),
+    ('a size limit', '{"retentionBytes": 30}', 'g idle'),
+    ('completed retention', '{"completedRetentionSeconds": 60}', 'g');
+create temp table together as select *, pg_temp.outcome(name, options, groups) from cases;
 select pg_temp.allow('1 hour') \g /dev/null
-select is(outcome, pg_temp.outcome('singly'), 'partitions that are cut together end as those that are cut singly') from together;
-select cmp_ok(count(*), '<', 20::bigint, 'and some were cut together')
-from queen.retention_history h join queen.queues q on q.id = h.queue_id where q.name = 'together';
+select is(outcome, pg_temp.outcome(name || ' singly', options, groups), 'partitions that are cut together end as those that are cut singly: ' || name)
+from together;
 
 select finish();

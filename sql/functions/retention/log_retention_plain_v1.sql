@@ -8,7 +8,7 @@
 --             p_kinds    for retention_history. With completed_retention, only consumed ones go.
 -- Returns:    segments deleted
 -- Tables:     queues, log_segments (read), log_consumers (update), retention_history (insert),
---             those of groups_unfinished_v1, group_loss_add_v1 and log_segments_delete_v1
+--             those of log_cursors_v1, group_loss_add_v1 and log_segments_delete_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE and log_consumers FOR UPDATE, both SKIP LOCKED,
 --             so the caller may hold others; those of group_loss_add_v1
 create or replace function queen.log_retention_plain_v1(
@@ -33,20 +33,50 @@ begin
     v_locked := queen.log_partitions_lock_v1(p_partition_ids[:c_most_partitions], false);
 
     -- 1. Find the plain partitions, and lock their cursors that lose messages.
-    with due as materialized (
-        select part as stored, given.kind, least(allowed.end_offset, given.upto) as end_offset
-        from unnest(p_partition_ids, p_befores, p_uptos, p_kinds) as given (id, before, upto, kind)
+    with named as materialized (
+        select part as stored, given.*
+        from unnest(p_partition_ids[:c_most_partitions], p_befores[:c_most_partitions],
+                    p_uptos[:c_most_partitions], p_kinds[:c_most_partitions])
+                 as given (id, before, upto, kind)
         cross join lateral queen.log_partition_v1(given.id) as part
-        join queen.queues queue on queue.id = part.queue_id
-        cross join lateral queen.log_retention_end_v1(
-            part.id,
-            case when given.kind <> 'completed_retention' then given.before end,
-            case when given.kind = 'completed_retention' then given.before end,
-            c_most_segments) as allowed (end_offset)
         where given.id = any (v_locked)
-          and allowed.end_offset is not null
-          and not queen.queue_has_jobs_v1(queue)
           and not starts_with(queen.partition_label_v1(part.name), 'Default')
+    ), plain_queues as materialized (
+        select queue.id, queue.retention_keep_last
+        from queen.queues queue
+        where queue.id = any (array(select (named.stored).queue_id from named))
+          and not queen.queue_has_jobs_v1(queue)
+    ), due as materialized (
+        select named.stored, named.kind, front.end_offset
+        from named
+        join plain_queues on plain_queues.id = (named.stored).queue_id
+        cross join lateral (
+            select case
+                when named.kind = 'completed_retention'
+                    then (
+                        select coalesce(min(reader.committed), -1)
+                        from queen.log_cursors_v1(named.stored) as reader
+                    )
+                else named.upto
+            end as upto
+            offset 0
+        ) as bound
+        cross join lateral (
+            select max(segment.end_offset) as end_offset, sum(segment.bytes) as bytes
+            from (
+                select stored.end_offset, stored.created_at, length(stored.blob) as bytes
+                from queen.log_segments stored
+                where stored.partition_id = named.id
+                order by stored.base_offset
+                limit c_most_segments
+            ) as segment
+            where segment.created_at < named.before
+              and (segment.end_offset > bound.upto) is not true
+              and queen.log_spared_until_v1(
+                  segment.end_offset, (named.stored).last_offset,
+                  plain_queues.retention_keep_last) is null
+        ) as front
+        where front.bytes <= c_most_bytes
     ), plain as materialized (
         select (due.stored).id, due.end_offset, due.kind, readers.places
         from due
@@ -75,11 +105,6 @@ begin
             ) as held on true
         ) as readers
         where readers.obstacles = 0
-          and c_most_bytes >= (
-              select sum(length(segment.blob))
-              from queen.log_segments segment
-              where segment.partition_id = (due.stored).id and segment.base_offset <= due.end_offset
-          )
     )
     select array_agg(plain.id), array_agg(plain.end_offset), array_agg(plain.kind),
            array(select unnest(each.places) from plain as each)
@@ -89,16 +114,31 @@ begin
         return 0;
     end if;
 
-    -- 2. Count the losses, and update the cursors for the reason of log_retention_cursors_v1.
+    -- 2. Count the losses as groups_unfinished_v1 does. Update the cursors for the reason of
+    --    log_retention_cursors_v1.
     perform queen.group_loss_add_v1(
-        part.queue_id, behind.id, sum(behind.messages)::bigint, min(head.created_at))
+        part.queue_id, reader.group_id, sum(lost.messages)::bigint, min(head.created_at))
     from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
     cross join lateral queen.log_partition_v1(cut.id) as part
-    cross join lateral queen.groups_unfinished_v1(row(part.*), cut.end_offset) as behind
+    cross join lateral (
+        select known.group_id, known.consumer_group, known.committed
+        from queen.log_cursors_v1(row(part.*)) as known
+        union all
+        select 0, null, cleared.upto
+        from queen.log_cleared_v1(part.queue_id, part.id) as cleared
+        where not exists (select from queen.present_cursors_v1(row(part.*)))
+    ) as reader
+    left join lateral queen.group_metadata_v1(part.queue_id, reader.consumer_group) as subscription
+        on true
+    cross join lateral (
+        select least(
+            cut.end_offset - greatest(reader.committed, part.log_start - 1),
+            case when subscription.conflation then (cut.end_offset = part.last_offset)::int end)
+    ) as lost (messages)
     cross join lateral queen.log_head_v1(
-        cut.id, least(behind.committed + 1, cut.end_offset)) as head
-    where cut.kind <> 'completed_retention'
-    group by part.queue_id, behind.id;
+        cut.id, greatest(reader.committed + 1, part.log_start)) as head
+    where cut.kind <> 'completed_retention' and lost.messages > 0
+    group by part.queue_id, reader.group_id;
     update queen.log_consumers consumer
     set shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.ctid = any (v_cursors);

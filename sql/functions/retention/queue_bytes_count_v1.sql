@@ -2,7 +2,7 @@
 --
 -- Parameters: p_horizon  the start of the oldest open transaction
 --             p_max_partitions  written partitions to visit, and a tenth of those of log_recounts
---             p_max_segments  counted per partition
+--             p_max_segments  counted per partition, after the first few
 --             p_until  from then on, only a few segments are counted per partition
 -- Returns:    least_bytes  the queue stores at least this much; NULL while deletions are left to
 --                 take off
@@ -31,7 +31,6 @@ declare
     v_from timestamptz;
     v_written record;
     v_counted record;
-    v_budget int := p_max_segments;
 begin
     -- 1. Take the partitions that have lost messages, or that an earlier step did not finish.
     with taken as (
@@ -72,18 +71,22 @@ begin
         end;
     end if;
 
-    -- 3. Count them.
+    -- 3. Count a few segments of all of them together, and then the rest of each while time lasts.
     has_more := not v_has_room or v_count.next_write_at is not null;
-    foreach v_id in array coalesce(v_ids, '{}') loop
-        v_counted := queen.log_spans_count_v1(p_count.queue_id, v_id, v_budget);
+    if v_ids is not null then
+        v_counted := queen.log_spans_count_v1(
+            p_count.queue_id, v_ids, least(p_max_segments, c_few_segments));
         v_count.bytes := v_count.bytes + v_counted.added;
-        if not v_counted.is_complete then
-            insert into queen.log_recounts (queue_id, partition_id) values (p_count.queue_id, v_id);
-            has_more := true;
+        v_ids := v_counted.unfinished;
+    end if;
+    foreach v_id in array coalesce(v_ids, '{}') loop
+        if v_id = v_ids[1] or clock_timestamp() <= p_until then
+            v_counted := queen.log_spans_count_v1(p_count.queue_id, array[v_id], p_max_segments);
+            v_count.bytes := v_count.bytes + v_counted.added;
+            continue when v_counted.unfinished is null;
         end if;
-        if clock_timestamp() > p_until then
-            v_budget := least(p_max_segments, c_few_segments);
-        end if;
+        insert into queen.log_recounts (queue_id, partition_id) values (p_count.queue_id, v_id);
+        has_more := true;
     end loop;
 
     v_count.is_complete := v_count.is_complete or not has_more;
