@@ -27,6 +27,7 @@ enum {
     OUTAGE_AFTER_MS = 500,
     LOCK_MEMORY_MS = 3000, /* above the time between two tries of a blocked job */
     CANCEL_GRACE_MS = 100, /* a cancel costs the connection, so a quick statement may finish */
+    GATE_RECHECK_MS = 10,
 };
 
 enum {
@@ -53,6 +54,9 @@ struct pg_lane {
     void *owner;
     struct turns turns;
     struct retries retries[PG_LINES];
+    struct job_list gated; /* their turn has come while their gate was closed */
+    struct loop_timer gate_timer;
+    size_t gated_count;
     size_t expected;
     struct loop_task dispatch_task;
     size_t freed; /* connections that have become free since the owner was last told */
@@ -82,6 +86,7 @@ static void job_timer(struct loop_timer *timer);
 static void lane_grow(struct loop_timer *timer);
 static void lane_dispatch(struct loop_task *task);
 static void lane_retry(struct loop_timer *timer);
+static void lane_recheck_gates(struct loop_timer *timer);
 
 struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *config)
 {
@@ -101,6 +106,8 @@ struct pg_lane *pg_lane_new(struct loop *loop, const struct pg_lane_config *conf
         TAILQ_INIT(&lane->retries[i].deferred);
         lane->retries[i].timer.fire = lane_retry;
     }
+    TAILQ_INIT(&lane->gated);
+    lane->gate_timer.fire = lane_recheck_gates;
     lane->kind = config->kind;
     lane->grow_timer.fire = lane_grow;
     LIST_INSERT_HEAD(&lanes, lane, link);
@@ -138,6 +145,9 @@ static void job_leave(struct pg_lane *lane, struct pg_job *job)
         turns_remove(&lane->turns, job);
     } else if (job->state == PG_JOB_DEFERRED) {
         TAILQ_REMOVE(&retries->deferred, job, link);
+    } else if (job->state == PG_JOB_GATED) {
+        TAILQ_REMOVE(&lane->gated, job, link);
+        lane->gated_count--;
     } else if (job->state == PG_JOB_RUNNING) {
         turns_end(&lane->turns, job, loop_now_ms(lane->loop) - job->started_ms);
         loop_task_queue(lane->loop, &lane->dispatch_task); /* the next large job may start */
@@ -166,6 +176,37 @@ static void lane_retry(struct loop_timer *timer)
     TAILQ_REMOVE(&retries->deferred, job, link);
     retries->current = job;
     job_queue(job->lane, job);
+}
+
+/* Puts the gated jobs back at the heads of their lines, in their order. */
+static void lane_recheck_gates(struct loop_timer *timer)
+{
+    struct pg_lane *lane = TABLE_OWNER(timer, struct pg_lane, gate_timer);
+    struct pg_job *job;
+    while ((job = TAILQ_LAST(&lane->gated, job_list)) != NULL) {
+        TAILQ_REMOVE(&lane->gated, job, link);
+        job->state = PG_JOB_QUEUED;
+        turns_add(&lane->turns, job, true);
+    }
+    lane->gated_count = 0;
+    loop_task_queue(lane->loop, &lane->dispatch_task);
+}
+
+/* For a job of turns_start(). */
+static void job_stop_at_gate(struct pg_lane *lane, struct pg_job *job)
+{
+    turns_end(&lane->turns, job, 0);
+    job->state = PG_JOB_GATED;
+    TAILQ_INSERT_TAIL(&lane->gated, job, link);
+    lane->gated_count++;
+    if (!loop_timer_armed(&lane->gate_timer))
+        loop_timer_set(lane->loop, &lane->gate_timer, loop_now_ms(lane->loop) + GATE_RECHECK_MS);
+}
+
+static bool job_is_waiting(const struct pg_job *job)
+{
+    return job->state == PG_JOB_QUEUED || job->state == PG_JOB_DEFERRED ||
+           job->state == PG_JOB_GATED;
 }
 
 static void job_finish(struct pg_lane *lane, struct pg_job *job, enum pg_status status,
@@ -275,7 +316,7 @@ static void job_timer(struct loop_timer *timer)
                    "the client has left");
         return;
     }
-    if (job->state == PG_JOB_QUEUED || job->state == PG_JOB_DEFERRED) {
+    if (job_is_waiting(job)) {
         job_finish(lane, job, PG_NOT_SENT,
                    lane->up == 0 ? "the database cannot be reached"
                                  : "no database connection was free within the deadline");
@@ -317,7 +358,7 @@ void pg_job_withdraw(struct pg_job *job)
 {
     struct pg_lane *lane = job->lane;
     job->withdrawn = true;
-    if (job->state == PG_JOB_QUEUED || job->state == PG_JOB_DEFERRED) {
+    if (job_is_waiting(job)) {
         job_leave(lane, job);
         job->state = PG_JOB_DROPPED;
         loop_timer_set(lane->loop, &job->timer, loop_now_ms(lane->loop));
@@ -329,6 +370,10 @@ void pg_job_withdraw(struct pg_job *job)
 static void lane_run_next(struct pg_lane *lane, struct connection *c)
 {
     struct pg_job *job = turns_start(&lane->turns, lane_capacity(lane));
+    if (job->gate.is_open != NULL && !job->gate.is_open(job->gate.context)) {
+        job_stop_at_gate(lane, job);
+        return;
+    }
     const struct retries *retries = &lane->retries[job->line];
     uint64_t until = loop_now_ms(lane->loop) + lane->statement_timeout_ms;
     job->hasty = job->line == PG_LINE_RENEWALS && !job->blocked &&
@@ -346,7 +391,7 @@ void pg_lane_dispatch(struct pg_lane *lane)
     if (yielding)
         lane_shrink(lane, 0);
     for (int i = 0; i < lane->connection_count && lane_ready(lane) > 0; i++)
-        if (lane->connections[i].state == CONN_IDLE)
+        while (lane->connections[i].state == CONN_IDLE && lane_ready(lane) > 0)
             lane_run_next(lane, &lane->connections[i]);
     if (lane_ready(lane) == 0 || lane_stands_back(lane))
         return;
@@ -483,12 +528,14 @@ static void lane_close(struct pg_lane *lane)
     for (size_t i = 0; i < PG_LINES; i++) {
         struct pg_job *job;
         while ((job = TAILQ_FIRST(&lane->turns.lines[i].jobs)) != NULL ||
+               (job = TAILQ_FIRST(&lane->gated)) != NULL ||
                (job = TAILQ_FIRST(&lane->retries[i].deferred)) != NULL)
             job_finish(lane, job, PG_NOT_SENT, "shutting down");
         loop_timer_cancel(lane->loop, &lane->retries[i].timer);
     }
     loop_task_cancel(lane->loop, &lane->dispatch_task);
     loop_timer_cancel(lane->loop, &lane->grow_timer);
+    loop_timer_cancel(lane->loop, &lane->gate_timer);
     LIST_REMOVE(lane, link);
 }
 
@@ -513,7 +560,7 @@ bool pg_lane_has_idle(const struct pg_lane *lane)
 
 bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more)
 {
-    size_t jobs = lane->turns.lines[line].queued + lane->expected + more;
+    size_t jobs = lane->turns.lines[line].queued + lane->gated_count + lane->expected + more;
     size_t connections = lane_capacity(lane);
     if (jobs < BACKLOG_MIN_JOBS + lane_free_count(lane))
         return true;
@@ -565,7 +612,7 @@ bool pg_lane_is_pooled(const struct pg_lane *lane)
 
 size_t pg_lane_queued(const struct pg_lane *lane)
 {
-    return turns_queued(&lane->turns);
+    return turns_queued(&lane->turns) + lane->gated_count;
 }
 
 size_t pg_lane_up(const struct pg_lane *lane)

@@ -51,6 +51,13 @@ enum pg_line {
     PG_LINES,
 };
 
+/* A condition for the start of a job. Nothing signals a change, so the lane asks again and again.
+ * Meanwhile the job counts as queued, and others pass it. */
+struct pg_gate {
+    bool (*is_open)(void *context); /* NULL = always */
+    void *context;
+};
+
 /* One statement to run. Embedded in its owner, which must live until done() ran.
  * done() may submit again and may free the job. */
 struct pg_job {
@@ -67,6 +74,7 @@ struct pg_job {
     /* Unless empty, the value of the setting queen.scope during the statement's transaction. */
     struct slice scope;
     enum pg_line line;
+    struct pg_gate gate;
     /* Refused with 55P03 after waiting 100 ms for a lock: it serves requests that need not wait. */
     bool impatient;
     /* Refused with 57014 after running for 500 ms. */
@@ -80,7 +88,14 @@ struct pg_job {
 
     /* Private; all zero at first. */
     TAILQ_ENTRY(pg_job) link;
-    enum { PG_JOB_IDLE, PG_JOB_DEFERRED, PG_JOB_QUEUED, PG_JOB_RUNNING, PG_JOB_DROPPED } state;
+    enum {
+        PG_JOB_IDLE,
+        PG_JOB_DEFERRED,
+        PG_JOB_QUEUED,
+        PG_JOB_GATED,
+        PG_JOB_RUNNING,
+        PG_JOB_DROPPED
+    } state;
     bool hasty;     /* this try waits 10 ms for a lock */
     bool replanned; /* it has been prepared anew once already */
     struct pg_lane *lane;

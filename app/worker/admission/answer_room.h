@@ -1,4 +1,4 @@
-/* The worker's memory for answers of pops and fetches that nginx has not taken yet.
+/* The worker's memory for answers that nginx has not taken yet.
  * README.md states the bound that follows from it. */
 #ifndef WORKER_ANSWER_ROOM_H
 #define WORKER_ANSWER_ROOM_H
@@ -13,6 +13,10 @@ int32_t answer_room_most(const struct worker *w);
 
 /* Whether a larger one may be read now. Nothing signals a change. */
 [[nodiscard]] bool answer_room_for_large(const struct worker *w);
+
+/* The same for statements whose answer has no known size: a page of a listing, and any other. */
+[[nodiscard]] bool answer_room_for_page(struct worker *w);
+[[nodiscard]] bool answer_room_for_any(const struct worker *w);
 
 /* Before an answer: asks nginx not to put it into a temporary file that would take from the disk's
  * reserve. */

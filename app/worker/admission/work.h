@@ -33,19 +33,26 @@ enum work_pace {
     PACE_FREE,  /* never waits in a line */
 };
 
+/* The largest answers of a kind, which decide when its statements wait for memory. */
+enum work_answers {
+    ANSWERS_SMALL, /* never: they hold no payloads, or the handler asks answer_room.h itself */
+    ANSWERS_ITEMS, /* the payloads that a request names */
+    ANSWERS_PAGES, /* a page of payloads */
+};
+
 struct work_rules {
     enum request_class kind;
     enum work_pace pace;
     enum pg_line line; /* in its lane */
     bool patient;      /* its line is not cut short */
     bool reads;        /* changes nothing, so a running statement can be cancelled */
+    enum work_answers answers;
 };
 
 const struct work_rules *work_rules(enum work work);
 struct pg_lane *work_lane(const struct worker *w, enum work work);
 
-/* pg_call_init() with the work's lane and line. */
-void work_call_init(const struct worker *w, enum work work, struct pg_call *call,
-                    uint64_t deadline_ms);
+/* pg_call_init() with the work's lane, line and wait for memory. */
+void work_call_init(struct worker *w, enum work work, struct pg_call *call, uint64_t deadline_ms);
 
 #endif
