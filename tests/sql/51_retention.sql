@@ -57,6 +57,8 @@ select is(queen.log_retention_completed_v1(10, 100), 0::bigint, 'the slowest gro
 
 -- When the time of a step is over it ends behind the partition that it cut, and the next one goes on there.
 create or replace function queen.upkeep_until_v1(p_started timestamptz, p_found timestamptz) returns timestamptz language sql as $$ select '-infinity'::timestamptz $$;
+create or replace function queen.log_retention_plain_v1(p_partition_ids uuid[], p_befores timestamptz[], p_uptos bigint[], p_kinds text[])
+returns bigint language sql as 'select 0'; -- 51_retention_wide.sql tests that part
 do $$ begin
     for i in 1..4 loop
         perform pg_temp.fill('slow' || i);
