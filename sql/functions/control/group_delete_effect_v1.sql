@@ -4,8 +4,8 @@
 -- Parameters: p_restart  as group_restart_v1 returns it
 -- Algorithm:  a conflating group receives only a partition's newest message, which is a repeat only
 --             if it had consumed or leased it.
--- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of log_cursor_start_v1,
---             jobs_few_v1 and jobs_move_v1 (read)
+-- Tables:     consumer_groups_metadata, log_partitions, log_consumers, those of
+--             log_cursor_start_v1, jobs_few_v1 and jobs_move_v1 (read)
 -- Locks:      none
 create or replace function queen.group_delete_effect_v1(
     p_group queen.log_groups,

@@ -20,8 +20,8 @@
 --             active_at          the last delivery or nack
 --             renewed_at         the last renewal
 -- Algorithm:  reports call it for thousands of partitions, so it is inlined, and itself counts the
---             usual case of an ordered one: a few rows of one group, which wait behind every cursor.
---             Callers skip it if no cursor has a floor.
+--             usual case of an ordered one: a few rows of one group, which wait behind every
+--             cursor. Callers skip it if no cursor has a floor.
 -- Tables:     log_segments, those of jobs_few_v1 and job_figures_scan_v1 (read)
 -- Locks:      none
 create or replace function queen.job_figures_v1(

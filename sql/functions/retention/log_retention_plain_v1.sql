@@ -1,5 +1,5 @@
--- log_retention_plain_v1: log_retention_cut_v1 for many partitions at once, as far as they are plain
--- (README.md). It leaves the others unchanged.
+-- log_retention_plain_v1: log_retention_cut_v1 for many partitions at once, as far as they are
+-- plain (README.md). It leaves the others unchanged.
 --
 -- Parameters: aligned, of which it takes the first c_most_partitions:
 --             p_partition_ids
