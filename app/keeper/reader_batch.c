@@ -36,6 +36,7 @@ enum {
     CLAIM_PARTITION_BY,
     CLAIM_KEEPS_PARTITION,
     CLAIM_DEDUP_BY,
+    CLAIM_IS_FILTER,
 };
 
 #define OBSTACLE_FULL       "full"
@@ -61,6 +62,7 @@ struct judge {
     int32_t spread;
     size_t room;                  /* for copies */
     struct where_message message; /* the one that is being judged */
+    struct filter_origin origin;  /* of that message */
     struct arena scratch;         /* for that message, as are the two buffers */
     struct buf plain, stored;
 };
@@ -82,6 +84,8 @@ static void judge_read_reader(struct judge *judge, const PGresult *r, int row)
     judge->room = (size_t)pg_get_int4(r, row, CLAIM_ROOM);
     judge->dedups = pg_get_bool(r, row, CLAIM_DEDUPS);
     judge->encrypts = pg_get_bool(r, row, CLAIM_ENCRYPTS);
+    if (pg_get_bool(r, row, CLAIM_IS_FILTER))
+        judge->batch->runs.hidden = arena_copy(&judge->batch->runs.arena, judge->reader);
 }
 
 static bool rule_read(struct rule *rule, const PGresult *r, int row, struct err *err)
@@ -163,6 +167,39 @@ static struct slice judge_pack(struct judge *judge, const struct payload *payloa
     return buf_slice(&judge->stored);
 }
 
+static void judge_copy_for_reader(struct judge *judge, const struct frame *frame,
+                                  const struct payload *payload)
+{
+    struct reader_batch *batch = judge->batch;
+    struct slice id = frame->transaction_id;
+    if (judge->rule.extends_ids)
+        id = copy_id_make(&judge->scratch, id, &frame->message_id);
+    struct txn_hash hash = txn_hash_of(id);
+    struct slice partition = judge_name_partition(judge);
+    struct spool_record copy = {
+        .message_id = frame->message_id,
+        .queue = judge->reader,
+        .partition =
+            spread_partition(&judge->scratch, partition_label(partition), judge->spread, &hash),
+        .transaction_id = id,
+        .payload = judge_pack(judge, payload)};
+    if (judge->dedups)
+        reader_ids_add(&batch->ids, copy, judge->rule.merges);
+    else
+        spool_batch_append(&batch->copies, &copy);
+}
+
+static void judge_copy_for_group(struct judge *judge, const struct frame *frame,
+                                 const struct payload *payload, int64_t offset)
+{
+    struct store_message copy = {.transaction_id = frame->transaction_id,
+                                 .payload = judge_pack(judge, payload),
+                                 .id = frame->message_id,
+                                 .hash = txn_hash_of(frame->transaction_id)};
+    judge->origin.offset = offset;
+    filter_runs_add(&judge->batch->runs, copy, judge->origin);
+}
+
 /* False if it cannot be judged or copied here. */
 static bool judge_message(struct judge *judge, const struct frame *frame, int64_t offset)
 {
@@ -190,22 +227,10 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
             batch->obstacle = OBSTACLE_FULL;
         return false;
     }
-    struct slice id = frame->transaction_id;
-    if (judge->rule.extends_ids)
-        id = copy_id_make(&judge->scratch, id, &frame->message_id);
-    struct txn_hash hash = txn_hash_of(id);
-    struct slice partition = judge_name_partition(judge);
-    struct spool_record copy = {
-        .message_id = frame->message_id,
-        .queue = judge->reader,
-        .partition =
-            spread_partition(&judge->scratch, partition_label(partition), judge->spread, &hash),
-        .transaction_id = id,
-        .payload = judge_pack(judge, &payload)};
-    if (judge->dedups)
-        reader_ids_add(&batch->ids, copy, judge->rule.merges);
+    if (batch->runs.hidden.n > 0)
+        judge_copy_for_group(judge, frame, &payload, offset);
     else
-        spool_batch_append(&batch->copies, &copy);
+        judge_copy_for_reader(judge, frame, &payload);
     batch->matched += judge->rule.counts;
     return true;
 }
@@ -221,6 +246,9 @@ static bool judge_segment(struct judge *judge, const PGresult *r, int row,
     struct frame frame;
     struct err cause;
     judge->message.partition = pg_get_bytes(r, row, CLAIM_PARTITION);
+    judge->origin = (struct filter_origin){.partition_id = ack->partition_id,
+                                           .partition = judge->message.partition,
+                                           .base_offset = offset};
     if (!segment_open(unpacker, pg_get_bytes(r, row, CLAIM_BLOB), &frames, &cause))
         return judge_stop(judge, OBSTACLE_UNREADABLE, first, &cause);
     for (; offset <= last && segment_next(&frames, &frame); offset++) {
@@ -306,5 +334,6 @@ size_t reader_batch_view(struct reader_batch *batch)
 void reader_batch_clear(struct reader_batch *batch)
 {
     spool_batch_clear(&batch->copies);
+    filter_runs_clear(&batch->runs);
     *batch = (struct reader_batch){0};
 }

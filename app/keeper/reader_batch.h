@@ -3,13 +3,14 @@
 #ifndef KEEPER_READER_BATCH_H
 #define KEEPER_READER_BATCH_H
 
+#include "keeper/filter_runs.h"
 #include "keeper/reader_ids.h"
 
 /* What reader_batch_judge() reads of reader_claim_v1. */
 #define READER_CLAIM_COLUMNS                                                                       \
     "partition_id, partition, batch_end, base_offset, start_idx, take, blob, reader, source,"      \
     " spread, dedups, encrypts, room, has_more, reached, until_epoch, copies, condition,"          \
-    " condition_version, partition_by, keeps_partition, dedup_by"
+    " condition_version, partition_by, keeps_partition, dedup_by, is_filter"
 
 /* A leased partition of the source. */
 struct reader_ack {
@@ -22,6 +23,7 @@ struct reader_ack {
 struct reader_batch {
     struct spool_batch copies;
     struct reader_ids ids;   /* of the copies */
+    struct filter_runs runs; /* in place of those two, for a filtered group */
     struct reader_ack *acks; /* in the arena of the copies */
     size_t ack_count;
     size_t acked_count;        /* the first of them, in which messages were judged */

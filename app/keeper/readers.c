@@ -61,13 +61,21 @@ PG_STATEMENT(claim_statement, "reader_claim",
              " from queen.reader_claim_v1($1, $2, $3, $4, $5, $6, $7)",
              PG_INT8, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_INT4, PG_INT8);
 
+#define ACK_TYPES                                                                                  \
+    PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT8, PG_INT4, PG_INT4,      \
+        PG_INT4
+
 PG_STATEMENT(commit_statement, "reader_commit",
              "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
              ", p_group_id => $18, p_lease => $19, p_partition_ids => $20, p_ends => $21,"
              " p_judged => $22, p_duplicates => $23, p_counted => $24, p_matched => $25,"
              " p_condition_version => $26)",
-             STORE_TYPES, PG_INT8, PG_TEXT, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT4_ARRAY, PG_INT8,
-             PG_INT4, PG_INT4, PG_INT4);
+             STORE_TYPES, ACK_TYPES);
+
+PG_STATEMENT(filter_statement, "filter_commit",
+             "select " STORE_COLUMNS " from queen.filter_commit_v1($1, $2, $3, $4, $5, $6, $7, $8, "
+                                     "$9, $10, $11, $12, $13, $14, $15)",
+             FILTER_RUNS_TYPES, ACK_TYPES);
 
 PG_STATEMENT(holders_statement, "reader_holders",
              "select " READER_HOLDER_COLUMNS " from queen.reader_holders_v1($1, $2, $3)",
@@ -123,6 +131,20 @@ static uint64_t readers_give_up(struct readers *readers)
     return pg_periodic_continue(&readers->round, &return_step);
 }
 
+/* Binds ACK_TYPES. */
+static void put_acks(const struct readers *readers, struct pg_params *params)
+{
+    const struct reader_batch *batch = &readers->batch;
+    put_claim(readers, params);
+    PG_ARRAY(params, PG_UUID, batch->acked_count, &batch->acks[i].partition_id);
+    PG_ARRAY(params, PG_INT8, batch->acked_count, batch->acks[i].end);
+    PG_ARRAY(params, PG_INT4, batch->acked_count, batch->acks[i].judged);
+    pg_param_int8(params, batch->ids.duplicates);
+    pg_param_int4(params, batch->counted);
+    pg_param_int4(params, batch->matched);
+    pg_param_int4(params, batch->condition_version);
+}
+
 static void commit_build(struct pg_job *job, struct pg_params *params)
 {
     struct readers *readers = readers_of(job);
@@ -133,14 +155,7 @@ static void commit_build(struct pg_job *job, struct pg_params *params)
         batch->copies.views[i].byte_limit = readers->place->byte_limit;
     store_bind(readers->keeper->store, batch->copies.views, readers->segment_count, &request_id,
                false, params);
-    put_claim(readers, params);
-    PG_ARRAY(params, PG_UUID, batch->acked_count, &batch->acks[i].partition_id);
-    PG_ARRAY(params, PG_INT8, batch->acked_count, batch->acks[i].end);
-    PG_ARRAY(params, PG_INT4, batch->acked_count, batch->acks[i].judged);
-    pg_param_int8(params, batch->ids.duplicates);
-    pg_param_int4(params, batch->counted);
-    pg_param_int4(params, batch->matched);
-    pg_param_int4(params, batch->condition_version);
+    put_acks(readers, params);
 }
 
 /* Returns whether any id was taken, so that nothing was stored. */
@@ -220,6 +235,18 @@ static uint64_t holders_done(struct pg_job *job, const struct pg_outcome *outcom
 static const struct pg_step holders_step = {&holders_statement, holders_build, holders_done,
                                             FAILURE};
 
+/* Ends a turn whose acks are committed. */
+static uint64_t readers_committed(struct readers *readers)
+{
+    const struct reader_batch *batch = &readers->batch;
+    place_note_moved(readers->place, batch);
+    readers->moved = true;
+    readers->left |= batch->has_more && !batch->is_full;
+    if (batch->obstacle != NULL || batch->acked_count < batch->ack_count)
+        return pg_periodic_continue(&readers->round, &return_step);
+    return readers_next_turn(readers);
+}
+
 static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct readers *readers = readers_of(job);
@@ -230,15 +257,29 @@ static uint64_t commit_done(struct pg_job *job, const struct pg_outcome *outcome
         return batch->ids.taken_count > 0 ? pg_periodic_continue(&readers->round, &holders_step)
                                           : readers_commit_again(readers, NULL);
     commit_note_stored(readers, outcome->result);
-    place_note_moved(readers->place, batch);
-    readers->moved = true;
-    readers->left |= batch->has_more && !batch->is_full;
-    if (batch->obstacle != NULL || batch->acked_count < batch->ack_count)
-        return pg_periodic_continue(&readers->round, &return_step);
-    return readers_next_turn(readers);
+    return readers_committed(readers);
 }
 
 static const struct pg_step commit_step = {&commit_statement, commit_build, commit_done, FAILURE};
+
+static void filter_build(struct pg_job *job, struct pg_params *params)
+{
+    struct readers *readers = readers_of(job);
+    filter_runs_bind(&readers->batch.runs, readers->keeper->store, params);
+    put_acks(readers, params);
+}
+
+static uint64_t filter_done(struct pg_job *job, const struct pg_outcome *outcome)
+{
+    struct readers *readers = readers_of(job);
+    const struct filter_runs *runs = &readers->batch.runs;
+    if (outcome->status != PG_DONE)
+        return readers_fail(readers, outcome, "write_failed");
+    hints_wake_stored(readers->hints, runs->views, runs->count, outcome->result);
+    return readers_committed(readers);
+}
+
+static const struct pg_step filter_step = {&filter_statement, filter_build, filter_done, FAILURE};
 
 static void claim_build(struct pg_job *job, struct pg_params *params)
 {
@@ -262,7 +303,8 @@ static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
     reader_batch_judge(batch, outcome->result, readers->unpacker, readers->keeper->cipher);
     readers->place->reached = batch->reached;
     if (batch->acked_count > 0)
-        return pg_periodic_continue(&readers->round, &commit_step);
+        return pg_periodic_continue(&readers->round,
+                                    batch->runs.hidden.n > 0 ? &filter_step : &commit_step);
     if (batch->ack_count > 0)
         return readers_give_up(readers);
     if (batch->is_full)

@@ -13,9 +13,10 @@ static uint64_t sources_bit(uint64_t queue)
     return UINT64_C(1) << queue % 64;
 }
 
-void sources_add(struct shm *shm, uint64_t queue)
+bool sources_add(struct shm *shm, uint64_t queue)
 {
-    atomic_fetch_or(sources_word(shm, queue), sources_bit(queue));
+    return (atomic_fetch_or(sources_word(shm, queue), sources_bit(queue)) & sources_bit(queue)) ==
+           0;
 }
 
 static bool sources_exist(struct shm *shm)

@@ -71,9 +71,19 @@ static const struct {
     {SQLSTATE_BAD_WHERE, 400, "bad_where"},
     {SQLSTATE_SOURCE_FORBIDDEN, 403, "forbidden"},
     {SQLSTATE_HAS_READERS, 409, "has_readers"},
+    {SQLSTATE_QUEUE_NOT_FOUND, 400, "queue_not_found"},
+    {SQLSTATE_WHERE_MISMATCH, 400, "where_mismatch"},
     {SQLSTATE_IGNORED_INPUT, 400, "ignored_input"},
     {SQLSTATE_DELETES_UNREAD, 403, "forbidden"},
 };
+
+const char *admin_refusal_code(const char *sqlstate)
+{
+    for (size_t i = 0; i < sizeof coded_refusals / sizeof *coded_refusals; i++)
+        if (strcmp(sqlstate, coded_refusals[i].sqlstate) == 0)
+            return coded_refusals[i].code;
+    return NULL;
+}
 
 static void admin_refused(struct admin_call *call, const struct pg_outcome *outcome)
 {

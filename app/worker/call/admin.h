@@ -55,6 +55,9 @@ void admin_answer_unknown(struct request *r);
 /* Answers {"error","code"}. The code is a literal without quotes. */
 void admin_answer_coded(struct request *r, int status, const char *code, const char *text);
 
+/* The code with which a refusal of this SQLSTATE is answered; NULL = none. */
+const char *admin_refusal_code(const char *sqlstate);
+
 /* From render(): another statement decides about the answer, with its own build and render; the
  * deadline stays. */
 void admin_call_next(struct admin_call *call, const struct pg_statement *statement,

@@ -89,15 +89,18 @@ static void erase_warn(const struct erase *erase, const PGresult *plan)
 
 static void erase_write_readers(const struct erase_target *readers, struct buf *body)
 {
-    if (readers == NULL)
-        return;
-    BUF_PUT_LITERAL(body, ",\"erasedReaders\":[");
+    bool has_any = false;
     for (const struct erase_target *reader = readers; reader != NULL; reader = reader->next) {
+        if (scope_is_hidden_name(reader->queue))
+            continue;
+        buf_put_slice(body, slice_of(has_any ? "," : ",\"erasedReaders\":["));
+        has_any = true;
         BUF_PUT_LITERAL(body, "{\"queue\":");
         json_write_string(body, scope_plain_name(reader->queue));
-        buf_printf(body, ",\"counts\":%.*s}%c", SLICE_WHOLE(reader->counts),
-                   reader->next != NULL ? ',' : ']');
+        buf_printf(body, ",\"counts\":%.*s}", SLICE_WHOLE(reader->counts));
     }
+    if (has_any)
+        buf_putc(body, ']');
 }
 
 static int erase_finish(struct erase *erase, const PGresult *plan, struct buf *body)

@@ -9,7 +9,9 @@
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/call/cursor_move.h"
+#include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
+#include "worker/control/group_filter.h"
 #include "worker/wait/wake.h"
 
 enum { LAGGING_DEFAULT_SECONDS = 3600 };
@@ -127,13 +129,13 @@ void group_handle_subscription(const struct route_call *c)
     struct json_value timestamp, where;
     struct slice text = {0};
     const struct json_field fields[] = {{"subscriptionTimestamp", &timestamp}, {"where", &where}};
+    if (group_filter_is_asked(r)) {
+        group_filter_change(c);
+        return;
+    }
     if (!json_field_body(request_body(r), JSON_FIELDS(fields), &err) ||
         !json_field_time(timestamp, "subscriptionTimestamp", request_arena(r), &text, &err)) {
         request_answer_error(r, 400, "bad body: %s", err.text);
-        return;
-    }
-    if (json_present(where)) {
-        request_answer_error(r, 400, WHERE_NOT_SUPPORTED);
         return;
     }
     if (text.n == 0) {
@@ -201,7 +203,8 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     struct slice partition = call->text[PARTITION], timestamp = call->text[TIMESTAMP];
     bool to_offset = call->number[OFFSET] != NO_OFFSET;
     int64_t cursors = pg_get_int8(r, 0, SEEK_CURSORS);
-    if (cursors == 0)
+    bool filtered = scope_is_hidden_name(call->text[QUEUE]); /* it may have no match yet */
+    if (cursors == 0 && (!filtered || partition.n > 0))
         return seek_render_missing(call, body);
     audit_done(call->audit, cursors);
     if (!pg_get_bool(r, 0, SEEK_GROUP_WAS_KNOWN))
@@ -232,6 +235,8 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
         BUF_PUT_LITERAL(body, ",\"updated\":true");
     else
         buf_printf(body, ",\"partitionsUpdated\":%lld", (long long)cursors);
+    if (filtered)
+        BUF_PUT_LITERAL(body, ",\"filtered\":true");
     if (call->with_counts)
         cursor_move_write(body, pg_get_int8(r, 0, SEEK_SKIPPED),
                           pg_get_int8(r, 0, SEEK_REDELIVERED));
@@ -348,6 +353,10 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         request_answer_error(r, 400, "%s", err.text);
         return;
     }
+    if (name_is_filter_place(group)) {
+        request_answer_error(r, 400, "this group is the place of a filtered group; seek that group");
+        return;
+    }
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);
     report->call.text[TIMESTAMP] = target.timestamp;
     report->call.number[OFFSET] = target.offset;
@@ -360,7 +369,7 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         return;
     if (!dry_run)
         seek_audit(&report->call, target);
-    report_start(report);
+    filter_wait_start_call(&report->call, &report->call.text[QUEUE], report->call.text[GROUP]);
 }
 
 void group_handle_seek_queue(const struct route_call *c)

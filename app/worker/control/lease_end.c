@@ -13,9 +13,10 @@
 /* The ids are checked last, under the cursor's lock. A refusal rolls the change back. */
 PG_STATEMENT(
     end_statement, "lease_end",
-    "select ended, redelivered, outcome, certain, queen.change_ids_check_v1($5, $1, $2, $3)"
-    " from queen.lease_end_v1($1, $2, $3, $4 <> 0, $5)"
-    " left join queen.lease_exhausts_v1($1, $2, $3, $5) on ended",
+    "select ended, redelivered, outcome, certain, queen.change_ids_check_v1($5, $1, serving, $3)"
+    " from queen.queue_serving_v1($2, $1) as serving"
+    " cross join queen.lease_end_v1($1, serving, $3, $4 <> 0, $5)"
+    " left join queen.lease_exhausts_v1($1, serving, $3, $5) on ended",
     PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT);
 enum { END_ENDED, END_REDELIVERED, END_OUTCOME, END_CERTAIN };
 

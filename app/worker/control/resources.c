@@ -6,6 +6,7 @@
 #include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/call/cursor_move.h"
+#include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
 #include "worker/wait/wake.h"
 
@@ -76,9 +77,14 @@ void resources_handle_depth(const struct route_call *c)
     report->not_found = queue_not_found;
     if (!report_queue(report, 0, c->names[0]) || !report_query_name(report, "group", 1))
         return;
-    if (report->call.text[1].n > 0 ||
-        report_query(report, (const char *const[]){"consumerGroup"}, 1, 1))
-        resources_page(report);
+    struct slice *names = report->call.text;
+    if ((names[1].n == 0 && !report_query(report, (const char *const[]){"consumerGroup"}, 1, 1)) ||
+        !report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
+        return;
+    if (names[1].n > 0)
+        filter_wait_start_call(&report->call, &names[0], names[1]);
+    else
+        report_start(report);
 }
 
 void resources_handle_activity(const struct route_call *c)

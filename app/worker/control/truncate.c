@@ -16,7 +16,7 @@
 PG_STATEMENT(truncate_statement, "partition_truncate",
              "select status, answer, case when coalesce(part.place, 1) = 1 then state end,"
              " deleted, part.blob, part.frames, is_copy"
-             " from queen.partition_truncate_v1($1, $2, $3, $4::jsonb, $5, $6, $7) as step"
+             " from queen.truncate_step_v1($1, $2, $3, $4::jsonb, $5, $6, $7) as step"
              " left join unnest(step.blobs, step.frames)"
              " with ordinality as part (blob, frames, place) on true",
              PG_TEXT, PG_TEXT, PG_INT8, PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_BYTEA);

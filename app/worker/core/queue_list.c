@@ -25,7 +25,15 @@ struct queue_list {
     int64_t fallback; /* the value of every other queue */
 };
 
-enum { LIST_LIMITED, LIST_ENCRYPTED, LIST_SPREAD, LIST_CAPPED, LIST_BYTE_LIMITED, LISTS };
+enum {
+    LIST_LIMITED,
+    LIST_ENCRYPTED,
+    LIST_SPREAD,
+    LIST_CAPPED,
+    LIST_BYTE_LIMITED,
+    LIST_FILTERED,
+    LISTS
+};
 
 /* One statement brings all lists. */
 struct list_poll {
@@ -49,12 +57,13 @@ struct queue_lists {
     " union all select 1, digest, name, 0 from queen." encrypted "($2)"                            \
     " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"                    \
     " union all select 3, digest, name, 0 from queen.queues_capped_v1($4)"                         \
-    " union all select 4, digest, name, bytes from queen.queues_byte_limited_v1($5)"
+    " union all select 4, digest, name, bytes from queen.queues_byte_limited_v1($5)"               \
+    " union all select 5, digest, name, 0 from queen.queues_filtered_v1($6)"
 
 PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8,
-             PG_INT8, PG_INT8, PG_INT8);
-PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
              PG_INT8, PG_INT8, PG_INT8, PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8, PG_INT8, PG_INT8, PG_INT8, PG_INT8);
 
 enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 
@@ -151,6 +160,7 @@ void queue_lists_start(struct worker *w)
     w->spread_queues = &all->lists[LIST_SPREAD];
     w->byte_limited_queues = &all->lists[LIST_BYTE_LIMITED];
     w->capped_queues = &all->lists[LIST_CAPPED];
+    w->filtered_groups = &all->lists[LIST_FILTERED];
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
     pg_periodic_start(&all->urgent.periodic, w->loop, w->push_lane);
@@ -207,6 +217,19 @@ int64_t queue_list_spread(const struct queue_list *list, struct slice queue)
 bool queue_list_has(const struct queue_list *list, struct slice queue)
 {
     return queue_list_find(list, queue) != NULL;
+}
+
+bool queue_list_has_group(const struct queue_list *list, struct slice queue, struct slice group)
+{
+    if (list->count == 0)
+        return false;
+    struct buf pair = {0};
+    buf_put_slice(&pair, queue);
+    buf_putc(&pair, '\n');
+    buf_put_slice(&pair, group);
+    bool found = queue_list_has(list, buf_slice(&pair));
+    buf_free(&pair);
+    return found;
 }
 
 bool queue_list_may_have(const struct queue_list *list, struct slice queue)

@@ -40,6 +40,9 @@ bool queue_list_has(const struct queue_list *list, struct slice queue);
 /* The same, but true for every queue while the list is old, as in an outage. */
 bool queue_list_may_have(const struct queue_list *list, struct slice queue);
 
+/* Whether the pair was in the last answer of w->filtered_groups. No call waits for that list. */
+bool queue_list_has_group(const struct queue_list *list, struct slice queue, struct slice group);
+
 enum queue_list_age { LIST_UNREAD, LIST_OLD, LIST_CURRENT };
 enum queue_list_age queue_list_age(const struct queue_list *list);
 

@@ -83,6 +83,7 @@ struct worker {
     struct queue_list *limited_queues;      /* maxSize is in effect */
     struct queue_list *byte_limited_queues; /* retentionBytes is in effect */
     struct queue_list *capped_queues;       /* have a maxConcurrency */
+    struct queue_list *filtered_groups;     /* pairs of a queue and a group */
     struct queue_list *spread_queues;       /* spread differs from that of a new queue */
     struct queue_list *encrypted_queues;    /* without a key: those that other hosts encrypt */
     struct buf sealing;                     /* scratch: the payload being sealed */
@@ -110,10 +111,6 @@ enum { STATUS_CLIENT_LEFT = 499 };
 
 #define QUEUE_MODE_GROUP "__QUEUE_MODE__"
 
-#define WHERE_NOT_SUPPORTED                                                                        \
-    "where (filtered groups) is not supported; use a reading queue, which you configure with the " \
-    "options from and where"
-
 /* Results of name_check() and scope_queue(). */
 enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
 
@@ -126,6 +123,8 @@ enum { NAME_INVALID = 400, NAME_FORBIDDEN = 403, NAME_TOO_LONG = 413 };
 
 /* Whether a group is a reading queue's place. */
 bool name_is_reader_group(struct slice group);
+/* The same for the place of a filtered group. */
+bool name_is_filter_place(struct slice group);
 
 /* The stricter rule of locks and ephemeral queues: at most max_bytes, and no control character. */
 [[nodiscard]] bool name_check_printable(const char *field, struct slice name, size_t max_bytes,

@@ -25,7 +25,7 @@ enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
 PG_STATEMENT(read_statement, "dlq_read",
              "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group,"
-             " queen.dlq_keeps_id_v1(l.id), " DLQ_EXPIRED_SQL
+             " queen.dlq_keeps_id_v1(l.id), " DLQ_EXPIRED_SQL ", queen.name_source_v1(l.queue)"
              " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
@@ -35,7 +35,7 @@ PG_STATEMENT(move_statement, "dlq_move",
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID, READ_EXPIRED };
+enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID, READ_EXPIRED, READ_SOURCE };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS, MOVE_WARNING };
 
 struct replay {
@@ -276,7 +276,7 @@ static void replay_audit(struct replay *replay, const PGresult *r)
 /* A job's receipt applies only under its id and in its place, which another queue cannot offer. */
 static void replay_keep_receipt(struct replay *replay, const PGresult *r)
 {
-    if (replay->queue.n > 0 && !slice_equal(replay->queue, pg_get_bytes(r, 0, READ_QUEUE)))
+    if (replay->queue.n > 0 && !slice_equal(replay->queue, pg_get_bytes(r, 0, READ_SOURCE)))
         return;
     struct slice own_partition = partition_label(pg_get_bytes(r, 0, READ_PARTITION));
     if (replay->partition.n > 0 && !slice_equal(replay->partition, own_partition))
@@ -300,8 +300,9 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (pg_get_bool(r, 0, READ_KEEPS_ID))
         replay_keep_receipt(replay, r);
     bool redirected = replay->queue.n > 0 || replay->partition.n > 0;
-    if (replay->queue.n == 0)
-        replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
+    if (replay->queue.n == 0) /* the queues differ for the dead letter of a filtered group */
+        replay->queue = arena_copy(
+            arena, pg_get_bytes(r, 0, replay->only_failed_group ? READ_QUEUE : READ_SOURCE));
     if (replay->partition.n == 0)
         replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION));
     replay->group = arena_copy(arena, pg_get_bytes(r, 0, READ_GROUP));

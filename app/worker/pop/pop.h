@@ -165,6 +165,7 @@ enum pop_claim_status {
     CLAIM_UNDECIDED, /* the statement could not serve this call, which goes on with next_step */
     CLAIM_RESOLVED,  /* the statement has found the queues of its labels */
     CLAIM_NO_QUEUE,  /* the queue is missing, and the request has must_exist */
+    CLAIM_FILTERED,  /* one of its groups is filtered */
     CLAIM_FAILED,    /* PostgreSQL refused the statement, or did not answer */
 };
 

@@ -43,6 +43,8 @@ struct pop_params {
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
     struct slice mode, from;  /* as log_subscription_v1 reads them; mode is static text */
+    bool has_where;           /* only for one queue or partition: request/pop_filter.h */
+    struct slice where;       /* in the text form; empty takes everything */
     struct slice consumer;    /* has passed holder_check() */
     struct slice acked_lease; /* of an ack's next: the lease id of the first ack, if it has one */
 };
@@ -73,12 +75,16 @@ enum pop_outcome {
     POP_UNAVAILABLE,   /* the database did not answer; a pop that waits is POP_EMPTY instead */
     POP_OVERLOADED,    /* no memory for the call, or none in time for a large answer */
     POP_NO_QUEUE,      /* must_exist applies */
+    POP_FILTERED,      /* a group is filtered, and nothing was claimed: request/pop_filter.h */
+    POP_REFUSED,       /* its `where` cannot apply */
     POP_UNDECRYPTABLE, /* nothing was consumed */
 };
 
 struct pop_result {
     enum pop_outcome outcome;
     const char *error;                       /* of the last two outcomes */
+    const char *code;                        /* of POP_REFUSED; a literal */
+    bool filtered;                           /* the group has a condition */
     bool conflates;                          /* the group's stored policy */
     bool conflation_differs;                 /* the request asked for the other policy */
     size_t partitions;                       /* that were claimed; each job counts as one */

@@ -214,6 +214,8 @@ static void receive_fail(struct receive *rv, const struct pop_result *result)
     case POP_OVERLOADED:
         admission_refuse(call->r);
         return;
+    case POP_FILTERED: /* the default group has no condition */
+    case POP_REFUSED:
     case POP_NO_QUEUE:
         sqs_queue_forget(call->queue->stored);
         sqs_refuse_missing_queue(call);

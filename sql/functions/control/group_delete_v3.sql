@@ -20,7 +20,8 @@
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
 --             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
--- Locks, in order: its label_subscriptions FOR UPDATE ascending by key; those of
+-- Locks, in order: for a filtered group, that of readers_turn_v1 and its sources FOR NO KEY UPDATE;
+--             its label_subscriptions FOR UPDATE ascending by key; those of
 --             flow_jobs_lock_v1;
 --             the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by
 --             id; its listed log_consumers FOR UPDATE ascending by partition_id, then the idle ones
@@ -39,6 +40,16 @@ language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
+    c_names constant text[] := array[p_queue, queen.name_filter_v1(p_queue, p_group)];
+    c_hidden constant text[] := array(
+        select queues.name
+        from queen.queues
+        where queues.filter_of is not null
+          and queues.filter_group = p_group
+          and p_metadata
+          and (p_queue is null or queues.name = any (c_names))
+          and queen.scope_has_v1(queues.name)
+    );
     v_queues uuid[];
     v_large_queues uuid[];
     v_groups queen.log_groups[];
@@ -49,6 +60,12 @@ declare
     v_effect record;
 begin
     select 0, 0, 0, 0 into cursors, subscriptions, skipped, redelivered;
+    perform queen.readers_turn_v1(c_hidden[1]) where c_hidden <> '{}';
+    perform
+    from queen.queues
+    where queues.name = any (array(select queen.name_source_v1(unnest(c_hidden))))
+    order by queues.id
+    for no key update;
 
     -- 1. With p_metadata and no queue, delete its subscriptions to labels.
     if p_queue is null and p_metadata then
@@ -72,14 +89,14 @@ begin
             cross join lateral queen.log_group_v1(queues.id, p_group) as log_group
             join queen.flow_jobs replay
                 on replay.replayed_for = log_group.id and replay.partition_id is null
-            where (p_queue is null or queues.name = p_queue)
+            where (p_queue is null or queues.name = any (c_names))
               and queen.scope_has_v1(queues.name)
               and replay.ended_at is not null
         ));
     v_queues := array(
         select queues.id
         from queen.queues
-        where (p_queue is null or queues.name = p_queue)
+        where (p_queue is null or queues.name = any (c_names))
           and queen.scope_has_v1(queues.name)
           and (exists (
                    select
@@ -198,5 +215,9 @@ begin
         perform queen.flow_offsets_settle_v1(partition.id)
         from queen.partitions_named_v1(v_group.queue_id, 'Default') as partition (id);
     end loop;
+
+    -- 6. A filtered group's hidden queue goes with its subscription.
+    perform queen.queue_delete_v2(hidden.name, null, null, null, p_force => false)
+    from unnest(c_hidden) as hidden (name);
 end
 $$;

@@ -25,15 +25,15 @@ as $$
             limit least(p_limit::bigint + p_offset, case when g.cursors_from is null then -- no more than it has
                 (select r.partitions from queen.queue_rest_v1(g.queue_id) as r where r.consumer_group = p_group)
                 + (select count(*) from queen.log_active_v1(g.queue_id) as a, queen.log_cursor_row_v1(a.id, p_group)) end)) as k
-        where g.consumer_group = p_group and queen.scope_has_v1(q.name)
+        where g.consumer_group = p_group and queen.scope_has_v1(q.name) and queen.group_is_listed_v1(q.name, p_group)
         order by queue, k.name
         limit p_limit offset p_offset
     ), named as (
         select q.id as queue_id, queen.name_plain_v1(q.name) as queue, p_group = any (q.paused_groups) as paused,
-               queen.group_own_json_v1(q, p_group) as own
+               queen.json_join_v1(queen.filter_json_v1(q), queen.group_own_json_v1(q, p_group)) as own
         from queen.queues q
-        where (p_group = any (q.paused_groups) or q.group_overrides ? p_group)
-          and queen.scope_has_v1(q.name)
+        where (p_group = any (q.paused_groups) or q.group_overrides ? p_group or q.filter_group = p_group)
+          and queen.scope_has_v1(q.name) and queen.group_is_listed_v1(q.name, p_group)
     )
     select coalesce(json_object_agg(queue, queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(
                case when s.paused then json_build_object('conflation', queen.group_conflates_v1(m), 'paused', true,

@@ -15,7 +15,7 @@ language plpgsql
 as $$
 declare
     v_moment constant timestamptz := queen.time_parameter_v1('subscriptionTimestamp', p_timestamp);
-    v_queues constant uuid[] := array(select queen.scope_queue_ids_v1());
+    v_queues constant uuid[] := array(select q.id from queen.queues q where queen.scope_has_v1(q.name));
     v_rows bigint;
 begin
     update queen.label_subscriptions subscription

@@ -22,6 +22,7 @@ as $$
           from queen.queues q, queen.log_active_v1(q.id) as a, queen.cursor_lag_v1(a.id) as c,
                lateral (select queen.lag_since_v1(q, c.oldest, c.unread, c.ready_at) as since offset 0) as l
           where queen.scope_has_v1(q.name) and l.since < clock_timestamp() - make_interval(secs => p_min_seconds)
+            and queen.group_is_listed_v1(q.name, c.consumer_group)
           order by l.since, c.partition_id, c.consumer_group
           limit p_limit offset p_offset) as t;
 $$;

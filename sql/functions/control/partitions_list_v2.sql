@@ -22,7 +22,7 @@ declare
     v_queues constant uuid[] := array(
         select queues.id
         from queen.queues
-        where (p_queue = '' or queues.name = p_queue) and queen.scope_has_v1(queues.name)
+        where (p_queue = '' or queues.name = p_queue) and queen.scope_lists_v1(queues.name)
         order by queues.name
     );
     c_first constant bigint := p_limit::bigint + p_offset;

@@ -17,7 +17,7 @@
 --             partition may be empty.
 --             Held jobs go first, because the end of the open ones would release them.
 -- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of
---             log_clear_v1, log_cleanup_begin_v2 and queue_size_forget_v1
+--             log_clear_v1, filter_copies_clear_v1, log_cleanup_begin_v2 and queue_size_forget_v1
 -- Locks, in order: those of flow_jobs_clear_v1;
 --             the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
 --             log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1; or only the
@@ -39,7 +39,9 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     v_queue uuid;
+    v_queues uuid[]; -- with the hidden queues of its filtered groups
     v_ids uuid[];
+    v_epoch bigint;
     v_held int := 0;
     v_more boolean;
 begin
@@ -78,18 +80,20 @@ begin
             else 0
         end;
         perform from queen.queues where queues.id = v_queue for no key update;
+        v_queues := v_queue || array(select id from queen.queues where queues.filter_of = v_queue);
+        v_epoch := queen.log_epoch_begin_v1();
         update queen.queues
-        set cleared_before = queen.log_epoch_begin_v1(), jobs_cleared_at = clock_timestamp()
-        where queues.id = v_queue;
-        perform queen.log_cleanup_begin_v2(v_queue, p_group => null);
+        set cleared_before = v_epoch, jobs_cleared_at = clock_timestamp()
+        where queues.id = any (v_queues);
+        perform queen.log_cleanup_begin_v2(unnest(v_queues), p_group => null);
         perform queen.retry_tallies_void_v1(log_groups.id)
         from queen.log_groups
-        where log_groups.queue_id = v_queue;
+        where log_groups.queue_id = any (v_queues);
         delete from queen.log_jobs
         where log_jobs.group_id = any (array(
                       select log_groups.id
                       from queen.log_groups
-                      where log_groups.queue_id = v_queue
+                      where log_groups.queue_id = any (v_queues)
                   ));
         return;
     end if;
@@ -150,6 +154,7 @@ begin
                ))
     into cleared, next
     from queen.log_clear_v1(v_ids, p_all => true, p_step => p_step) as step;
+    perform queen.filter_copies_clear_v1(v_ids);
     skipped := skipped
         - (
             select coalesce(sum(figures.pending), 0)

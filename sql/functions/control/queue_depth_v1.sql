@@ -26,7 +26,7 @@ as $$
                             queen.partition_load_v2(k.id, nullif(p_group, '')) as p)),
         case when s.retrying > 0 then json_build_object('waitingRetries', s.retrying) end),
         queen.job_held_json_v1(q.name)),
-        queen.group_losses_json_v1(q.id, p_group))::text
+        queen.json_join_v1(queen.filter_json_v1(q), queen.group_losses_json_v1(q.id, p_group)))::text
     from queen.queues q
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     cross join lateral (select queen.group_conflates_v1(m) as conflates) as c

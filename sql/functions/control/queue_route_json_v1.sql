@@ -29,12 +29,13 @@ begin
              'lag', links.lag,
              'duplicates', (links.link).duplicates,
              'obstacle', links.obstacle,
-             'obstacleDetail', links.detail) as entry,
+             'obstacleDetail', links.detail) as common,
+         queen.filter_route_json_v1(common, links.filter_group) as entry,
          queen.reader_counts_v1(links.link) as counted,
-         json_build_object(
-             'queue', entry -> 'queue',
-             'judged', counted.judged,
-             'matched', counted.matched) as counts
+         queen.filter_route_json_v1(
+             json_build_object(
+                 'queue', entry -> 'queue', 'judged', counted.judged, 'matched', counted.matched),
+             links.filter_group) as counts
     where not (links.link).is_leaving;
     return (
         select json_build_object(

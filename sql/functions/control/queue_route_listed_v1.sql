@@ -29,7 +29,8 @@ begin
         from queen.reader_links_seen_v1(p_queue) with ordinality as links,
              json_build_object(
                  'queue', case when links.is_source then links.source else links.reader end,
-                 'where', coalesce(links.condition, '')) as entry
+                 'where', coalesce(links.condition, '')) as common,
+             queen.filter_route_json_v1(common, links.filter_group) as entry
         where not (links.link).is_leaving
         having count(*) > 0
     );

@@ -20,6 +20,14 @@ declare
 begin
     -- 1. A source must not become a job queue.
     if queen.spread_in_effect_v1(p_new.spread, p_new.lease_scope) < 0
+        and exists (select from queen.queues where queues.filter_of = p_new.id)
+    then
+        raise exception 'queue "%" has filtered groups, so it cannot be a job queue; delete them '
+            'first',
+            left(queen.name_plain_v1(p_new.name), 64)
+            using errcode = '22R02';
+    end if;
+    if queen.spread_in_effect_v1(p_new.spread, p_new.lease_scope) < 0
         and exists (
             select
             from queen.queue_sources link

@@ -15,7 +15,10 @@ begin
     from queen.queue_sources link
     join queen.queues reader on reader.id = link.reader_id
     where link.group_id = p_group_id;
-    if found then
+    if queen.name_is_filter_v1(v_reader) then
+        raise exception 'this group is the place of a filtered group, and goes with that group'
+            using errcode = '42710';
+    elsif found then
         raise exception 'this group is the place of the reading queue "%"; to end its intake, '
             'remove the source from its option from; to skip its backlog, seek the group to the '
             'end',

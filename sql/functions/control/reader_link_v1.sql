@@ -1,6 +1,7 @@
 -- reader_link_v1: begins a queue's intake from one source, by registering its group there.
 --
 -- Parameters: p_old, p_reader  the queue before and after the change; p_source  the stored name
+--             p_from  a start time, as of log_subscription_v1
 -- Raises:     SQLSTATE 22R01 to 22R04; 40001 if another call is registering the group
 -- Algorithm:  a queue that once was a job queue may still have a job partition. keeps_state makes
 --             the group read that in order too.
@@ -10,15 +11,18 @@
 -- Locks, in order: the source's row FOR NO KEY UPDATE, those of log_group_register_v1. The caller
 --             holds that of readers_turn_v1, and the reader's row.
 create or replace function queen.reader_link_v1(
-    p_old queen.queues, p_reader queen.queues, p_source text
+    p_old queen.queues, p_reader queen.queues, p_source text, p_from text default ''
 )
 returns void
 language plpgsql
 as $$
 declare
     c_most_readers constant int := 64;
-    c_title constant text := format('from "%s"', left(queen.name_plain_v1(p_source), 64));
-    c_group constant text := queen.reader_group_v1(p_reader.name);
+    c_title constant text := format(
+        '%s "%s"', case when p_reader.filter_of is null then 'from' else 'queue' end,
+        left(queen.name_plain_v1(p_source), 64));
+    c_group constant text := coalesce(
+        queen.filter_place_v1(p_reader.filter_group), queen.reader_group_v1(p_reader.name));
     v_source queen.queues;
     v_group_id bigint;
     v_leaving queen.queue_sources;
@@ -38,7 +42,8 @@ begin
         from queen.queue_sources link
         where link.source_id = v_source.id and not link.is_leaving
     ) then
-        raise exception '%: the limit is % readers of one source', c_title, c_most_readers
+        raise exception '%: the limit is % readers of one source, filtered groups included',
+            c_title, c_most_readers
             using errcode = '22R04';
     end if;
 
@@ -58,7 +63,8 @@ begin
 
     perform queen.log_group_register_v1(
         array[v_source.id], array[c_group],
-        array[case p_reader.reads_start when 'all' then 'all' else 'new' end], '{""}', '{false}');
+        array[case p_reader.reads_start when 'all' then 'all' else 'new' end], array[p_from],
+        '{false}');
     update queen.log_groups place
     set keeps_state = true
     where place.queue_id = v_source.id

@@ -4,6 +4,7 @@
 -- Returns:    is_source  the row is about one of the queue's sources
 --             reader, source  plain names; condition  as of reader_sources_v1
 --             sees_source  the caller may see the source
+--             filter_group  the filtered group whose hidden queue the reader is
 -- Algorithm:  a reader that the caller may not see is left out. A source is named in the reader's
 --             options anyway.
 -- Tables:     queue_sources, queues (read)
@@ -16,7 +17,8 @@ returns table (
     source text,
     condition text,
     partition_by text,
-    sees_source boolean
+    sees_source boolean,
+    filter_group text
 )
 language plpgsql stable
 rows 2
@@ -34,7 +36,7 @@ begin
     return query
     select found.is_source, found.link, queen.name_plain_v1(reader.name),
            queen.name_plain_v1(source.name), listed.condition, reader.reads_partition_by,
-           queen.scope_has_v1(source.name)
+           queen.scope_has_v1(source.name), (reader.queue).filter_group
     from (
         select true as is_source, incoming as link
         from queen.queue_sources incoming

@@ -12,6 +12,7 @@ returns table (
     source text,
     condition text,
     partition_by text,
+    filter_group text,
     lag bigint,
     oldest timestamptz,
     obstacle text,
@@ -25,7 +26,7 @@ as $$
 begin
     return query
     select seen.is_source, seen.link, seen.reader, seen.source, seen.condition, seen.partition_by,
-           progress.lag, progress.oldest, progress.obstacle,
+           seen.filter_group, progress.lag, progress.oldest, progress.obstacle,
            case when seen.sees_source then progress.detail end
     from queen.reader_links_seen_v1(p_queue) with ordinality as seen
     cross join lateral queen.reader_progress_v1(seen.link) as progress

@@ -1,4 +1,5 @@
 -- readers_detach_v1: ends the intake of a queue that is being deleted, and that of its readers.
+-- The hidden queues of its filtered groups are deleted.
 --
 -- Parameters: p_force  it may have readers. They lose it from their option `from`.
 -- Raises:     that of source_delete_check_v1
@@ -14,6 +15,9 @@ declare
     v_link queen.queue_sources;
 begin
     select queues.id into v_id from queen.queues where queues.name = p_queue for update;
+    perform queen.queue_delete_v2(hidden.name, null, null, null, p_force => false)
+    from queen.queues hidden
+    where hidden.filter_of = v_id;
     if not p_force then
         perform queen.source_delete_check_v1(p_queue);
     end if;

@@ -11,7 +11,8 @@ as $$
     select json_agg(g.consumer_group order by g.consumer_group)::text
     from queen.queues q
     join queen.consumer_groups_metadata g on g.queue_id = q.id
-    where q.name = p_queue
+    where q.id = any (queen.queue_with_filters_v1(p_queue))
+      and queen.group_is_listed_v1(q.name, g.consumer_group)
       and g.consumer_group is distinct from p_except
       and g.by_labels is not true;
 $$;

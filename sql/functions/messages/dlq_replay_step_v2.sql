@@ -27,7 +27,8 @@ language plpgsql
 as $$
 declare
     c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
-    c_partition_ids constant uuid[] := array(select distinct unnest(p_partition_ids));
+    c_targets constant uuid[] := queen.dlq_replay_targets_v1(p_partition_ids);
+    c_partition_ids constant uuid[] := array(select distinct unnest(c_targets));
     v_held uuid[];
     v_segments int := cardinality(p_counts);
     v_partitions bigint;
@@ -71,11 +72,12 @@ begin
                 d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)
         cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d
+        where c_targets = p_partition_ids
     );
     perform queen.dlq_delete_v1(p_ids, 'replayed');
     perform
     from queen.log_allocate_v1(
-        p_partition_ids[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
+        c_targets[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
         p_blobs[:v_segments], null);
     perform queen.dlq_copies_add_v1(v_copies);
     return true;

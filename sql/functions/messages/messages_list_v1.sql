@@ -50,7 +50,7 @@ begin
         cross join lateral (select x.last_write_at from queen.log_partitions x where x.queue_id = q.id
                             order by x.last_write_at desc limit 1) as n
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name)
+          and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name)
         order by n.last_write_at desc
     loop
         exit when v_queue.last_write_at < v_floor - interval '1 second';

@@ -13,5 +13,5 @@ as $$
     from queen.queues q
     join queen.consumer_groups_metadata m on m.queue_id = q.id and m.by_labels is not true
     where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-      and (p_task = '' or q.task = p_task) and queen.scope_has_v1(q.name);
+      and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name);
 $$;

@@ -1,4 +1,5 @@
 -- group_reader_json_v1: the member `reader`, which reports add to a reading queue's group.
+-- The place of a filtered group gets `filteredGroup` instead.
 --
 -- Parameters: p_queue_id  the source
 -- Returns:    NULL for any other group, without reading a row
@@ -9,7 +10,10 @@ returns json
 language plpgsql stable strict
 as $$
 begin
-    if not queen.group_is_reader_v1(p_group) then
+    if queen.group_is_filter_place_v1(p_group) then
+        return json_build_object(
+            'filteredGroup', substr(p_group, length(queen.filter_place_v1('')) + 1));
+    elsif not queen.group_is_reader_v1(p_group) then
         return null;
     end if;
     return (

@@ -4,6 +4,8 @@
 --             p_groups, p_sub_modes, p_sub_froms  aligned: who subscribes, and from where
 --             p_conflate   aligned: the delivery policy that a first pop asks for; NULL = none
 --             p_workers    aligned: the lease ids of the pops
+--             p_named      the pops name their queues
+-- Raises:     QP003 with p_named, if a group is filtered there
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
 --             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.
@@ -20,7 +22,7 @@ create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_gro
                                                        p_sub_modes text[], p_sub_froms text[],
                                                        p_conflate boolean[],
                                                        out registered boolean[], out conflation boolean[],
-                                                       p_workers text[] default null)
+                                                       p_workers text[] default null, p_named boolean default false)
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -62,6 +64,10 @@ begin
         end if;
         v_alive := v_alive || case when found then v_id end;
     end loop;
+    if p_named and exists (select from unnest(v_queue_ids, v_groups) as u (id, name),
+                               lateral (select from queen.queues q where q.filter_of = u.id and q.filter_group = u.name limit 1) as hidden) then
+        raise exception 'the group is filtered' using errcode = 'QP003';
+    end if;
 
     insert into queen.consumer_groups_metadata as earlier (queue_id, consumer_group, subscription_mode,
                                                            subscription_timestamp, epoch, conflation, by_sqs)

@@ -41,7 +41,8 @@ declare
     c_ids constant uuid[] := (queen.pop_queues_v1(p_queues, p_groups, p_must_exist)).p_ids;
     c_registered constant boolean[] :=
         (queen.log_group_register_v1(
-             c_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers)).registered;
+             c_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers,
+             p_named => true)).registered;
     v_row queen.pop_result;
     v_served boolean := false;
     i int;

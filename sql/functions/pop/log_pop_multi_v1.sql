@@ -88,7 +88,7 @@ begin
     end if;
     select * into v_ids, v_waits, v_job_ids, v_restricted from queen.pop_queues_v1(p_queues, p_groups, p_must_exist);
     select r.registered, r.conflation into v_registered, v_conflation
-    from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers) as r;
+    from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers, p_named => true) as r;
     if v_served > 0 then
         v_registered[1 : v_served] := array_fill(null::boolean, array[v_served]);
         v_ids[1 : v_served] := array_fill(null::uuid, array[v_served]);

@@ -21,7 +21,7 @@ begin
     for v_queue in
         select *
         from queen.queues q
-        where (p_queues is null or q.name = any (p_queues)) and queen.scope_has_v1(q.name)
+        where (p_queues is null or q.name = any (p_queues)) and queen.scope_lists_v1(q.name)
         order by q.name collate "C"
     loop
         queue_name := v_queue.name;

@@ -10,7 +10,8 @@
 --             room             copies that maxSize allows, up to p_messages; with 0, nothing was
 --                              claimed
 --             has_more         another claim may get more at once
---             The columns from `copies` on are a rule, as in reader_rules. The last row has the
+--             is_filter        the reader is the hidden queue of a filtered group
+--             From `copies` to `dedup_by` is a rule, as in reader_rules. The last row has the
 --             current one. A segment that an earlier rule judges has its until_epoch, and the rule
 --             itself unless the row before has the same.
 -- Raises:     QR001 if the rules have changed during the call
@@ -53,7 +54,8 @@ returns table (
     condition_version int,
     partition_by text,
     keeps_partition boolean,
-    dedup_by text
+    dedup_by text,
+    is_filter boolean
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -152,7 +154,7 @@ begin
            v_has_more or v_messages >= p_messages or v_partitions >= p_partitions,
            v_reached, null::bigint, not link.is_leaving, listed.condition, link.condition_version,
            nullif(queues.reads_partition_by, 'same'), queen.reader_keeps_partition_v1(queues),
-           queues.reads_dedup_by
+           queues.reads_dedup_by, queues.filter_of is not null
     from queen.queue_sources link
     join queen.queues on queues.id = link.reader_id
     left join queen.reader_sources_v1(queues) as listed on listed.stored_name = v_link.source

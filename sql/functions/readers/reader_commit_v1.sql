@@ -15,10 +15,9 @@
 -- Algorithm:  only the holder of a lease can ack, and the ack ends the lease. So however many
 --             keepers have judged a message, one of them stores its copy. The keeper never repeats
 --             a call whose outcome it does not know.
--- Tables:     log_groups (read), those of queue_room_take_v1, log_push_multi_v1, reader_count_v1,
---             log_ack_multi_v1 and log_cleared_v1
+-- Tables:     those of queue_room_take_v1, log_push_multi_v1, reader_count_v1 and reader_ack_v1
 -- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
---             those of log_ack_multi_v1. It waits at most 1 s for each.
+--             those of reader_ack_v1. It waits at most 1 s for each.
 create or replace function queen.reader_commit_v1(
     p_queues text[],
     p_partitions text[],
@@ -55,11 +54,8 @@ as $$
 #variable_conflict use_column
 declare
     c_queued constant int := 1;
-    c_acks constant int[] := array[cardinality(p_partition_ids)];
     v_row queen.push_result;
     v_stored boolean := true;
-    v_group text;
-    v_source_id uuid;
 begin
     -- 1. Store the copies.
     if cardinality(p_queues) > 0 then
@@ -87,31 +83,8 @@ begin
     perform queen.reader_count_v1(
         p_group_id, p_condition_version, p_counted, p_matched, p_duplicates);
 
-    -- 3. Move the place. The end of an intake ends its leases too.
-    select place.consumer_group, place.queue_id
-    into v_group, v_source_id
-    from queen.log_groups place
-    where place.id = p_group_id;
-    if v_group is null
-        or not (
-            select bool_and(acked.ok)
-            from queen.log_ack_multi_v1(
-                p_partition_ids, array_fill(v_group, c_acks), p_ends, array_fill(p_lease, c_acks),
-                p_judged) as acked
-        )
-    then
-        raise exception 'the lease has ended' using errcode = 'QR001';
-    end if;
-
-    -- 4. The clear of a large source ends its leases only later, in the cleanup.
-    if exists (
-        select
-        from unnest(p_partition_ids, p_ends, p_judged) as claimed (id, last_offset, judged),
-             queen.log_cleared_v1(v_source_id, claimed.id) as cleared
-        where cleared.upto > claimed.last_offset - claimed.judged
-    ) then
-        raise exception 'the source has been cleared' using errcode = 'QR001';
-    end if;
+    -- 3. Move the place.
+    perform queen.reader_ack_v1(p_group_id, p_lease, p_partition_ids, p_ends, p_judged);
 exception when sqlstate 'QT001' then
     return; -- rolls back; the rows that were returned stay
 end

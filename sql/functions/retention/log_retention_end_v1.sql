@@ -28,6 +28,9 @@ begin
                    order by j."offset" limit 1) end)), -1)
         into v_consumed
         from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c;
+        if v_consumed >= 0 then
+            v_consumed := least(v_consumed, queen.filter_consumed_v1(p_partition_id, p_completed_before, p_max_segments));
+        end if;
     end if;
     v_ends := array(select t.end_offset
                     from (select s.end_offset, s.created_at from queen.log_segments s

@@ -46,6 +46,7 @@ begin
         from queen.queues queue
         where queue.id = any (array(select (named.stored).queue_id from named))
           and not queen.queue_has_jobs_v1(queue)
+          and not exists (select from queen.queues hidden where hidden.filter_of = queue.id)
     ), due as materialized (
         select named.stored, named.kind, front.end_offset
         from named

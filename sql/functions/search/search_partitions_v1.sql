@@ -37,7 +37,7 @@ as $$
             select c.id, c.name
             from queen.log_catalog c
             where p_partition = ''
-              and queen.scope_has_v1(q.name)
+              and queen.scope_lists_v1(q.name)
               and c.queue_id = q.id
               and c.name >= case when q.id = p_queue_id then p_name else '' end
             order by c.name
@@ -48,7 +48,7 @@ as $$
             from queen.partitions_named_v1(q.id, p_partition) as n (id),
                  queen.log_catalog_v1(n.id) as c
             where p_partition <> ''
-              and queen.scope_has_v1(q.name)
+              and queen.scope_lists_v1(q.name)
               and (q.id <> p_queue_id or p_name <> queen.job_partition_name_v1() or c.name = p_name)
         )
     ) as k on true;

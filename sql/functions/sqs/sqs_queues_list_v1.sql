@@ -36,7 +36,7 @@ begin
       and q.name collate "C" >= c_start
       and q.name collate "C" > v_after
       and q.name collate "C" < c_end
-      and queen.scope_has_v1(q.name)
+      and queen.scope_lists_v1(q.name)
       and n.plain <> ''
       and starts_with(n.plain, p_prefix)
       and (q.sqs_closed_until > now()) is not true

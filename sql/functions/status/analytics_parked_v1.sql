@@ -47,7 +47,7 @@ as $$
         select k.bucket, queen.name_plain_v1(q.name) as name, k.host, k.worker, k.polls
         from peaks k
         join queen.queues q on q.id = k.id
-        where queen.scope_has_v1(q.name)
+        where queen.scope_lists_v1(q.name)
         order by 1 desc, 2, 3, 4
         limit p_limit
         offset p_offset

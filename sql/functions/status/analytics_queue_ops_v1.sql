@@ -22,7 +22,7 @@ as $$
         from w
         join queen.queue_metrics_minute m on m.minute >= date_trunc('minute', w.since) and m.minute <= w.until
         join queen.queues q on q.id = m.queue_id
-        where (p_queue = '' or q.name = p_queue) and queen.scope_has_v1(q.name)
+        where (p_queue = '' or q.name = p_queue) and queen.scope_lists_v1(q.name)
         group by 1, 2
         order by 1 desc, 2
         limit p_limit offset p_offset

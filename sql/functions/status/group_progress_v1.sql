@@ -32,6 +32,7 @@ declare
     v_page uuid[];
     v_answer json;
 begin
+    p_queue := queen.queue_serving_v1(p_queue, p_group);
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found or not queen.group_is_shown_v1(v_queue, p_group) then
         return null;
@@ -136,6 +137,7 @@ begin
         queen.group_losses_json_v1(v_queue.id, p_group));
     v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_queue.id, p_group));
     v_answer := queen.json_extend_v1(v_answer, queen.group_own_json_v1(v_queue, p_group));
+    v_answer := queen.json_extend_v1(v_answer, queen.filter_json_v1(v_queue));
     return queen.json_extend_v1(v_answer, queen.group_reader_json_v1(v_queue.id, p_group))::text;
 end
 $$;

@@ -28,7 +28,8 @@ declare
     v_queues constant uuid[] := array(
         select queues.id
         from queen.queues
-        where (p_queue = '' or queues.name = p_queue) and queen.scope_has_v1(queues.name)
+        where (p_queue = '' or queues.id = any (queen.queue_with_filters_v1(p_queue)))
+          and queen.scope_has_v1(queues.name)
     );
     v_groups json;
     v_total bigint;
@@ -82,6 +83,14 @@ begin
                 where queues.id = chosen.id
                   and p_group in ('', own.name)
                   and (p_count or p_queue = '' or p_group <> '')
+                union all
+                -- 1e. A filtered group, which has no cursor before its first match.
+                select queues.filter_group, 0 as cursors, 0 as lagging, 0 as lag,
+                       false as has_consumed, false as rests
+                from queen.queues
+                where queues.id = chosen.id
+                  and queues.filter_of is not null
+                  and p_group in ('', queues.filter_group)
             ) as part
             group by part.consumer_group, chosen.id
         ) as totals
@@ -90,7 +99,9 @@ begin
         ) as queue
         where (totals.cursors > 0
                or totals.consumer_group = any (queue.paused_groups)
-               or queue.group_overrides ? totals.consumer_group)
+               or queue.group_overrides ? totals.consumer_group
+               or queue.filter_of is not null)
+          and queen.group_is_listed_v1(queue.name, totals.consumer_group)
           and (queen.listing_finds_v1(totals.consumer_group, p_search)
                or queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search))
     ),
@@ -116,7 +127,9 @@ begin
                                        end,
                                        queen.group_own_json_v1(owner.queue, page.consumer_group)),
                                    queen.group_absence_json_v1(page.queue_id, page.consumer_group)),
-                               queen.group_reader_json_v1(page.queue_id, page.consumer_group)),
+                               coalesce(
+                                   queen.filter_json_v1(owner.queue),
+                                   queen.group_reader_json_v1(page.queue_id, page.consumer_group))),
                            (
                                select json_build_object('noWorker', true)
                                from queen.queues,

@@ -217,11 +217,12 @@ as $$
         select 'queen_dlq_depth', '{scope="cluster"}', queen.json_number_v1(s.value, 'total')
         from queen.stats s where s.topic = 'dead_letters'
         union all
-        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
+        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_queue_v1(queen.name_source_v1(q.name)) || '}', sum(e.value::bigint)
         from queen.stats s
         cross join lateral jsonb_each_text(s.value -> 'queues') as e
         join queen.queues q on q.id = e.key::uuid
         where s.topic = 'dead_letters'
+        group by 2
         union all
         select v.family, '', v.value
         from late l
@@ -237,5 +238,6 @@ as $$
     from (select f.family, format(E'# HELP %s %s\n# TYPE %s %s\n', f.family, f.help, f.family, f.type)
                            || string_agg(format(E'%s%s %s\n', s.family, s.labels, s.value), '' order by s.labels) as text
           from families f join samples s on s.family = f.family
+          where starts_with(f.family, 'queen_group_') or strpos(s.labels, ',filtered="true"') = 0 -- a hidden queue shows only as its group
           group by f.family, f.type, f.help) as t;
 $$;

@@ -27,7 +27,7 @@ declare
     v_found constant uuid[] := array(
         select queues.id
         from queen.queues
-        where queen.scope_has_v1(queues.name)
+        where queen.scope_lists_v1(queues.name)
           and queen.listing_finds_v1(queen.name_plain_v1(queues.name), p_search)
         order by queues.name
     );

@@ -60,7 +60,7 @@ begin
         (
             select queues.name
             from queen.queues
-            where queen.name_tenant_v1(queues.name) = c_tenant
+            where queen.name_tenant_v1(queues.name) = c_tenant and queues.filter_of is null
             limit 1
         ));
     if v_queue is not null then

@@ -19,6 +19,7 @@ as $$
         select queen.name_tenant_v1(q.name), 'queue',
                (select l.total from queen.queue_load_v1(array[q.id]) as l)
         from queen.queues q
+        where q.filter_of is null
         union all
         select queen.name_tenant_v1(e.name), 'queue', 0
         from queen.ephemeral_names_v1() as e

@@ -32,10 +32,12 @@ begin
         where segment.partition_id = p_partition_id
           and segment.base_offset = v_whole.base_offset
           and sha256(segment.blob) = p_digest
-        returning segment.created_at, segment.epoch
+        returning segment.created_at, segment.epoch, segment.source_offsets
     )
-    insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob, epoch)
-    select p_partition_id, p_offset, v_whole.end_offset, head.created_at, p_rest, head.epoch
+    insert into queen.log_segments (
+        partition_id, base_offset, end_offset, created_at, blob, epoch, source_offsets)
+    select p_partition_id, p_offset, v_whole.end_offset, head.created_at, p_rest, head.epoch,
+           head.source_offsets[p_offset - v_whole.base_offset + 1 :]
     from head;
     if not found then
         return;

@@ -60,6 +60,7 @@ declare
     v_absent text[];
 begin
     -- 1. Read the queue, its load and the maintenance switches.
+    p_queue := queen.queue_serving_v1(p_queue, p_group);
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         return;

@@ -13,6 +13,8 @@ export const QUEUE_CONFIRM = 'queue-confirm';
 export const KEY_ABANDON = 'key-abandon';
 /** A job or timer route waits for the keeper to move a push from SQL. */
 export const OUTBOX_PATIENCE = 'outbox-patience';
+/** A call of a filtered group waits for the keeper to judge earlier messages. */
+export const FILTER_PATIENCE = 'filter-patience';
 /** A new connection waits for a pause in which to warm up. */
 export const WARM_UP = 'warm-up';
 /** A worker collects the polls of several queues before it records them. */

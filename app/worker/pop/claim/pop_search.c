@@ -204,6 +204,11 @@ static void search_done(struct pg_job *job, const struct pg_outcome *outcome)
                    (struct pop_claim){.status = CLAIM_UNDECIDED, .next_step = first->attempt.step});
     } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_QUEUE_MISSING) == 0) {
         pop_report(first, (struct pop_claim){.status = CLAIM_NO_QUEUE});
+    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_GROUP_FILTERED) == 0) {
+        /* A pop by labels reads the whole queue, and its own search registers the group there. */
+        bool by_labels = first->request->kind == POP_OF_LABELS;
+        pop_report(first, (struct pop_claim){.status = by_labels ? CLAIM_UNDECIDED : CLAIM_FILTERED,
+                                             .next_step = POP_SEARCH_ALL});
     } else {
         search_report_failure(search, outcome);
     }

@@ -491,9 +491,12 @@ static void on_claimed(struct pop_call *call, struct pop_claim claim)
         call_resolved(call);
         break;
     case CLAIM_NO_QUEUE:
+    case CLAIM_FILTERED:
         if (call->wait.set != NULL)
             pop_wake_attempt_cancelled(call->wait.set);
-        call_end(call, (struct pop_result){.outcome = POP_NO_QUEUE});
+        call_end(call,
+                 (struct pop_result){.outcome = claim.status == CLAIM_FILTERED ? POP_FILTERED
+                                                                               : POP_NO_QUEUE});
         break;
     case CLAIM_FAILED:
         call_failed(call);

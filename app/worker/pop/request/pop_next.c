@@ -10,6 +10,7 @@
 #include "worker/pop/claim/pop_holders.h"
 #include "worker/pop/deliver/pop_return.h"
 #include "worker/pop/request/pop_call.h"
+#include "worker/pop/request/pop_filter.h"
 #include "worker/pop/request/pop_render.h"
 #include "worker/pop/request/pop_request.h"
 
@@ -25,7 +26,7 @@ struct pop_next {
     struct pop_caller caller;
     struct worker *w;
     struct request *r;
-    struct pop_params params;
+    struct pop_params params; /* those of a list lose their entries when its final call starts */
     enum next_stage stage;
     struct pop_call *idle;    /* until pop_next_overlap(), if the pop may start early */
     struct pop_receipt early; /* what the early call has delivered */
@@ -77,6 +78,17 @@ static void next_discard(struct pop_next *next)
     next->early.leases = NULL;
 }
 
+static void next_start_final(struct pop_next *next)
+{
+    const struct pop_params params = next->params;
+    if (params.kind == POP_OF_LIST)
+        next->params = pop_params_for_answer(next->r, &params);
+    if (pop_filter_applies(next->w, &params))
+        pop_filter_start(next->w, next->r, &params, &next->caller);
+    else
+        pop_call_start(next->w, next->r, &params, &next->caller);
+}
+
 static void next_continue(struct pop_next *next)
 {
     if (next->ack_status == 0 || next->stage == NEXT_EARLY)
@@ -90,9 +102,7 @@ static void next_continue(struct pop_next *next)
         next->stage = NEXT_FINAL;
         next->caller.receipt = NULL;
         request_on_leave(next->r, NULL);
-        const struct pop_params params = next->params;
-        next->params = pop_params_for_answer(next->r, &params);
-        pop_call_start(next->w, next->r, &params, &next->caller);
+        next_start_final(next);
         return;
     }
     next_answer(next);
@@ -106,6 +116,15 @@ static void next_message(struct pop_caller *caller, const struct pop_message *me
 static void next_done(struct pop_caller *caller, const struct pop_result *result)
 {
     struct pop_next *next = TABLE_OWNER(caller, struct pop_next, caller);
+    if (pop_filter_is_needed(&next->params, result)) {
+        if (next->stage == NEXT_EARLY) {
+            next->stage = NEXT_UNSTARTED;
+            next_continue(next);
+        } else {
+            pop_filter_start(next->w, next->r, &next->params, caller);
+        }
+        return;
+    }
     next->stage = next->stage == NEXT_EARLY ? NEXT_TRIED : NEXT_FINAL;
     (void)pop_render_result(&next->rendering, next->r, result, &next->refusal);
     if (result->outcome == POP_OVERLOADED)
@@ -143,7 +162,8 @@ static bool next_is_admitted(struct pop_next *next)
 static bool next_may_start_early(const struct pop_next *next)
 {
     if (next->params.auto_ack || /* what that delivers cannot be handed back */
-        maintenance_is_on(next->w->shm, MAINTENANCE_POP))
+        maintenance_is_on(next->w->shm, MAINTENANCE_POP) ||
+        pop_filter_applies(next->w, &next->params))
         return false;
     struct holder holder = pop_request_holder(next->r, &next->params);
     return pop_holders_admit(next->w, &holder);

@@ -6,6 +6,7 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
+#include "worker/core/filter_condition.h"
 #include "worker/core/holder.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/task_header.h"
@@ -100,6 +101,10 @@ static bool param_from_json(const struct param *param, struct json_value v, stru
         return true;
     case PARAM_TEXT:
         break;
+    }
+    if (out == &in->where && (v.type == JSON_ARRAY || v.type == JSON_OBJECT)) {
+        in->where = v.raw;
+        return true;
     }
     if (v.type != JSON_NUMBER || out != &in->p.from)
         return json_field_text(v, param->name, arena, out, err);
@@ -261,6 +266,25 @@ static const char *pop_conflict(const struct pop_params *p)
     return NULL;
 }
 
+static bool pop_check_where(struct slice text, struct arena *arena, struct pop_params *p,
+                            struct pop_refusal *refusal)
+{
+    if (slice_trim(text).n == 0)
+        return true;
+    if (p->kind == POP_OF_LABELS) {
+        input_ignore("where has no effect on a pop by namespace or task");
+        return true;
+    }
+    if (p->kind == POP_OF_LIST || pop_count_groupless(p) > 0) {
+        refusal->code = "bad_request";
+        return err_set(&refusal->err, "where needs a consumerGroup, and a pop of one queue");
+    }
+    p->has_where = filter_condition_of_text(text, arena, &p->where, &refusal->err);
+    if (!p->has_where)
+        refusal->code = "bad_where";
+    return p->has_where;
+}
+
 /* Makes *p of what was read. refusal->status is 400 unless this changes it. */
 static bool pop_check(const struct worker *w, struct request *r, const struct reading *in,
                       struct pop_params *p, struct pop_refusal *refusal)
@@ -284,8 +308,8 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
         return false;
     if (!holder_check(p->consumer, err))
         return false;
-    if (in->where.n > 0)
-        return err_set(err, WHERE_NOT_SUPPORTED);
+    if (!pop_check_where(in->where, arena, p, refusal))
+        return false;
     p->auto_ack |= in->commit_on_delivery; /* its newer name */
     if (!pop_normalize_subscription(p, arena, err))
         return false;

@@ -93,6 +93,8 @@ static void render_end(struct buf *out, const struct pop_result *result)
 {
     BUF_PUT_LITERAL(out, ",\"partitionsClaimed\":");
     buf_put_int(out, (int64_t)result->partitions);
+    if (result->filtered)
+        BUF_PUT_LITERAL(out, ",\"filtered\":true");
     if (result->conflates)
         BUF_PUT_LITERAL(out, ",\"conflation\":true");
     if (result->conflation_differs)
@@ -131,13 +133,13 @@ static void render_delivered(struct pop_rendering *p, const struct pop_result *r
     render_end(&p->body, result);
 }
 
-/* An answer without the policy would tell a conflating client that the server is too old. */
+/* An answer without the policy would tell a conflating client that the server is too old. The same holds for a condition. */
 static int render_empty(struct pop_rendering *p, const struct pop_result *result)
 {
     struct buf *out = &p->body;
-    if (!result->conflates && !result->conflation_differs)
+    if (!result->conflates && !result->conflation_differs && !result->filtered)
         return 204;
-    if (result->outcome == POP_PAUSED) {
+    if (result->outcome == POP_PAUSED && !result->filtered) {
         BUF_PUT_LITERAL(out, "{\"messages\":[],\"paused\":true,\"conflation\":true}");
         return 200;
     }
@@ -147,6 +149,8 @@ static int render_empty(struct pop_rendering *p, const struct pop_result *result
                          "\"consumerGroup\":");
     json_write_string(out, p->params->queues[0].group);
     BUF_PUT_LITERAL(out, ",\"messages\":[]");
+    if (result->outcome == POP_PAUSED)
+        BUF_PUT_LITERAL(out, ",\"paused\":true");
     render_end(out, result);
     return 200;
 }
@@ -173,6 +177,14 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
     case POP_NO_QUEUE:
         *refusal = (struct pop_refusal){.status = 404, .code = TASK_NO_QUEUE_CODE};
         (void)err_set(&refusal->err, TASK_NO_QUEUE_TEXT);
+        break;
+    case POP_FILTERED:
+        *refusal = (struct pop_refusal){.status = 400, .code = "bad_request"};
+        (void)err_set(&refusal->err, "queues: a filtered group cannot pop in a list; pop its queue by name");
+        break;
+    case POP_REFUSED:
+        *refusal = (struct pop_refusal){.status = 400, .code = result->code};
+        (void)err_set(&refusal->err, "%s", result->error);
         break;
     case POP_UNAVAILABLE:
         *refusal = (struct pop_refusal){.status = 503, .code = "timeout", .retry_after = "1"};

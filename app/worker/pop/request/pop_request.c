@@ -4,7 +4,6 @@
 #include "worker/admission/admission.h"
 
 enum {
-    POP_DEFAULT_BATCH = 200,
     POP_DEFAULT_PARTITIONS = 1,
     POP_MAX_WIDTH = 64, /* partitions of a conflating pop */
 };

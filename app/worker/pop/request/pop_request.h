@@ -4,6 +4,8 @@
 
 #include "worker/pop/pop.h"
 
+enum { POP_DEFAULT_BATCH = 200 };
+
 /* The size of the copy, with its entries and texts. */
 size_t pop_request_bytes(const struct request *client, const struct pop_params *params);
 
