@@ -661,7 +661,7 @@ paths:
       description: |
         These rules apply to all pop routes.
 
-        - A pop does not filter, so `where` gets 400. Configure a reading queue with `from` and `where`, and pop that.
+        - With `where`, a pop of one queue or partition makes or joins a filtered group. Each of its answers has `"filtered":true`, and an empty one is a 200.
         - During a database outage, a pop with `wait=true` gets 204 at its deadline. Any other pop gets 503 with `timeout` in the text.
         - If the client disconnects during a claim, or the claim ends over two seconds after the poll's deadline, the lease is released without counting an attempt.
         - The partition that has waited longest is served first, but plain jobs alternate with all named partitions of their queue. With `batch=1`, a pop may instead get the next message of a partition that is being acked, until another has waited 250 ms. If more than 2,000 partitions have work, they are scanned in parts of that size in turn, and the order holds within a part.
@@ -719,6 +719,7 @@ paths:
         - $ref: '#/components/parameters/frames'
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
+        - $ref: '#/components/parameters/popWhere'
         - $ref: '#/components/parameters/conflation'
         - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
@@ -752,6 +753,7 @@ paths:
         - $ref: '#/components/parameters/frames'
         - $ref: '#/components/parameters/subscriptionMode'
         - $ref: '#/components/parameters/subscriptionFrom'
+        - $ref: '#/components/parameters/popWhere'
         - $ref: '#/components/parameters/conflation'
         - $ref: '#/components/parameters/consumer'
         - $ref: '#/components/parameters/autopilot'
@@ -1561,6 +1563,8 @@ paths:
                   partitionsReady: {type: integer}
                   conflation: {type: boolean}
                   effectivePending: {type: integer}
+                  filtered: {const: true}
+                  where: {type: string, description: The condition of a filtered group.}
                   waitingRetries: {type: integer, description: 'Messages with a retry that waits for its time, if there are any. pending includes them, each once.'}
                   expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
                   lastExpiredAt: {type: string, format: date-time}
@@ -2615,6 +2619,8 @@ paths:
                   timestamp: {type: string, format: date-time}
                   paused: {type: boolean}
                   queuePaused: {type: boolean}
+                  filtered: {const: true}
+                  where: {type: string, description: The condition of a filtered group.}
                   awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
                   options: {$ref: '#/components/schemas/GroupOptions', description: All that are in force}
                   ownOptions: {$ref: '#/components/schemas/GroupOptions'}
@@ -2698,8 +2704,8 @@ paths:
   /api/v1/consumer-groups/{group}/subscription:
     post:
       operationId: setSubscription
-      summary: Change the subscription time of a group
-      description: A group does not filter, so `where` gets 400. A reading queue does.
+      summary: Change the subscription time or the condition of a group
+      description: With `queue` and `where`, it changes the condition of a filtered group for later pushes. An empty one takes everything. A group without a filter gets 404.
       tags: [Consumer groups]
       x-access: read-write
       parameters:
@@ -2710,8 +2716,10 @@ paths:
           application/json:
             schema:
               type: object
-              required: [subscriptionTimestamp]
+              oneOf: [{required: [subscriptionTimestamp]}, {required: [queue, where]}]
               properties:
+                queue: {type: string}
+                where: {type: [string, array, object]}
                 subscriptionTimestamp: {$ref: '#/components/schemas/Time', not: {const: ''}}
       responses:
         '200':
@@ -2720,8 +2728,10 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [success, consumerGroup, newTimestamp, rowsUpdated]
+                required: [success, consumerGroup]
                 properties:
+                  queueName: {type: string}
+                  where: {const: set}
                   success: {type: boolean}
                   consumerGroup: {type: string}
                   newTimestamp: {type: string, format: date-time}
@@ -2754,6 +2764,7 @@ paths:
                   queueName: {type: string}
                   seekToEnd: {type: boolean}
                   targetTimestamp: {type: [string, 'null'], format: date-time}
+                  filtered: {const: true}
                   partitionsUpdated: {type: integer}
                   dryRun: {type: boolean}
                   partitions: {type: integer}
@@ -2792,6 +2803,7 @@ paths:
                   partitionName: {type: string}
                   seekToEnd: {type: boolean}
                   targetTimestamp: {type: [string, 'null'], format: date-time}
+                  filtered: {const: true}
                   targetOffset: {type: integer, description: 'Only in a seek to an offset: the next offset that the group receives.'}
                   updated: {type: boolean}
                   dryRun: {type: boolean}
@@ -6423,6 +6435,7 @@ components:
       in: query
       description: Where a new group starts.
       schema: {type: string, enum: [all, new]}
+    popWhere: {name: where, in: query, description: 'The condition of a filtered group, as text or as JSON.', schema: {$ref: '#/components/schemas/Text'}}
     subscriptionFrom: {name: subscriptionFrom, in: query, description: 'A time, or now, at which a new group starts.', schema: {$ref: '#/components/schemas/Text'}}
     conflation:
       name: conflation
@@ -6822,6 +6835,7 @@ components:
         partitionsClaimed: {type: integer}
         conflation: {type: boolean}
         conflationConflict: {type: boolean}
+        filtered: {const: true}
         paused: {type: boolean}
         autopilot:
           type: object
@@ -6859,6 +6873,7 @@ components:
         commitOnDelivery: {type: boolean}
         subscriptionMode: {type: string, enum: [all, new]}
         subscriptionFrom: {$ref: '#/components/schemas/Text'}
+        where: {type: [string, array, object, 'null']}
         conflation: {type: boolean}
         autopilot: {type: boolean}
         batchRetries: {type: boolean}
@@ -7786,6 +7801,7 @@ components:
       properties:
         queue: {type: string, description: The source or the reader.}
         where: {type: [string, 'null']}
+        group: {type: string, description: Present if the reader is a filtered group.}
         oldestUnconsumedAt: {type: [string, 'null'], format: date-time, description: When the oldest message that the reader has not read was pushed.}
         lag: {type: integer, description: 'The messages that it has not read, whether or not they match.'}
         duplicates: {type: integer, description: Matches that the reader dropped as duplicates.}
@@ -7814,6 +7830,8 @@ components:
         conflation: {type: boolean}
         paused: {type: boolean, description: Present only when true.}
         queuePaused: {type: boolean, description: Present only when true.}
+        filtered: {const: true}
+        where: {type: string, description: The condition of a filtered group.}
         awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
         ownOptions: {$ref: '#/components/schemas/GroupOptions'}
         notSubscribed: {$ref: '#/components/schemas/NotSubscribed'}

@@ -68,6 +68,8 @@ create table queen.queues (
     retention_bytes bigint,                           -- of its segments; 0 = no limit
     later_by_default boolean,                         -- its retry_mode is that of the profile before 2.0.0, and no call has named it since
     group_overrides jsonb,                            -- {"GROUP": {"retry_limit": 9}}, where a rate_limit of null = no limit; NULL = none. Read it through options_in_force_v1.
+    filter_of uuid,                                   -- the source, if it is the hidden queue of a filtered group
+    filter_group text,                                -- that group
     primary key (id),
     unique (name)
 );
@@ -226,6 +228,7 @@ create table queen.log_segments (
     created_at timestamptz not null,
     blob bytea not null,              -- the format is in app/log/segment.h
     epoch bigint not null default 0,  -- the current one when the segment was written
+    source_offsets bigint[],          -- in a hidden queue, the offset of each message's original
     primary key (partition_id, base_offset)
 );
 

@@ -50,7 +50,7 @@ declare namespace Api {
     interface GroupProgress extends LagPoint {
         consumerGroup: string; queueName: string; paused: boolean; queuePaused: boolean; partitionsWithLag: number; partitionCount: number;
         lastPopAt: string | null; lastAckAt: string | null; waitingPolls: number; expiredUnread?: number; partitions: GroupPartition[]; hasMore: boolean; reader?: string;
-        awaitsFirstPop?: boolean; options: GroupOptions; ownOptions?: GroupOptions; notSubscribed?: boolean;
+        awaitsFirstPop?: boolean; options: GroupOptions; ownOptions?: GroupOptions; notSubscribed?: boolean; where?: string;
     }
     interface GroupPartition {
         partition: string; partitionId: string; jobs: boolean; cursor: number | null; highWatermark: number; offsetLag: number | null; timeLagSeconds: number | null;

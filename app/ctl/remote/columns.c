@@ -26,6 +26,9 @@ static const char *columns_marks(struct arena *arena, struct json_value row)
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         if (answer_has(row, marks[i][0]) && answer_get(row, marks[i][0]).type != JSON_FALSE)
             text = answer_format(arena, "%s%s%s", text, *text != '\0' ? ", " : "", marks[i][1]);
+    if (answer_is_true(row, "filtered"))
+        text = answer_format(arena, "%s%swhere %s", text, *text != '\0' ? ", " : "",
+                             answer_text(arena, row, "where"));
     if (answer_has(row, "expiredUnread"))
         text = answer_format(arena, "%s%s%lld expired unread", text, *text != '\0' ? ", " : "",
                              answer_int(row, "expiredUnread"));

@@ -226,6 +226,8 @@ static bool may_ignore_filter(const struct guard *g, struct request *r, struct e
 {
     struct json_value body, where;
     const struct json_field fields[] = {{"where", &where}};
+    if (g->rule.field == FIELD_SUBSCRIPTION) /* that route reads it */
+        return true;
     return !json_field_document(request_body(r), &body, NULL) ||
            !json_field_peek(body, JSON_FIELDS(fields), NULL) || where.type != JSON_STRING ||
            may_ignore(&g->screen, SLICE_LITERAL("where"), json_prose(where, request_arena(r)), err);

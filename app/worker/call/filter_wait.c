@@ -46,6 +46,8 @@ static void wait_note_filter(struct filter_wait *wait, const PGresult *r)
     bool was_unknown = sources_add(wait->w->shm, table_hash(wait->queue, (struct slice){0}));
     if (was_unknown || wait->is_behind || pg_get_bool(r, 0, LOOK_IS_NEW))
         wake_readers(wait->w);
+    if (pg_get_bool(r, 0, LOOK_IS_NEW))
+        wake_lists(wait->w);
     if (wait->hidden.n == 0)
         wait->hidden = arena_copy(request_arena(wait->r), pg_get_bytes(r, 0, LOOK_NAME));
     if (wait->is_behind && wait->upto_us == 0) {

@@ -42,8 +42,9 @@ function readerNotice({ reader, queueName }) {
 }
 
 /** @param {Api.GroupProgress} progress */
-function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFirstPop, notSubscribed }) {
+function stateNotices({ queueName, consumerGroup, paused, queuePaused, awaitsFirstPop, notSubscribed, where }) {
     return [
+        where && notice('info', `This group receives only the messages that meet this condition: ${where}`),
         notSubscribed && notice('info', 'This group has only options so far. Its first pop chooses where it starts, and retention does not wait for it until then.'),
         awaitsFirstPop && notice('info', 'This group has not popped this queue yet. It keeps its place, and retention waits for it. '
             + 'It counts for maxSize and flows only where a seek has placed it.'),

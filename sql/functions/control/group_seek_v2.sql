@@ -59,6 +59,7 @@ begin
     from queen.log_partition_ids_v1(v_queue, p_partition) as partition;
     cursors := coalesce(cardinality(v_ids), 0);
     if cursors = 0 then
+        select 0, 0 into skipped, redelivered;
         return;
     end if;
     if p_partition is null and queen.group_is_reader_v1(p_group) then

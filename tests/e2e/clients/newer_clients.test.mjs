@@ -46,10 +46,6 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
     });
 
     it('features that are not served are refused by name, and change nothing', async () => {
-        const queue = unique();
-        assertError(await c.queen.pop(queue, { consumerGroup: 'g', where: 'data.n > 1' }), 400, /where .* not supported/);
-        assertError(await c.queen.post('/api/v1/consumer-groups/g/subscription', { queue, where: 'data.n > 1' }), 400, /where .* not supported/);
-        assertError(await c.queen.get(`/api/v1/resources/queues/${queue}`), 404);
         for (const route of ['feed', 'tokens']) assertError(await c.queen.post(`/api/v1/${route}`, {}), 404);
     });
 });

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, WHERE } from '../../lib/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { clearAsLarge } from '../../lib/internals/reader_claims.mjs';
-import { cutMessages, hiddenQueues, refreshFigures, storedCopies } from '../../lib/internals/filters.mjs';
+import { cutMessages, freshMetrics, hiddenQueues, storedCopies } from '../../lib/internals/filters.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { newQueue, pushEvents } from '../../lib/readers.mjs';
@@ -47,7 +47,8 @@ describe('the pops of a filtered group', () => {
         }
         await g.push(['y5', 'n6', 'y7']);
         const { json: first } = await c.queen.popPartition(g.queue, 'P', { consumerGroup: 'g', batch: 1 });
-        const { next } = (await c.queen.ack({ ...first.messages[0], status: 'completed', next: { queue: g.queue, batch: 1 } })).json;
+        const { next } = (await c.queen.post('/api/v1/ack/batch', { consumerGroup: 'g', next: { queue: g.queue, batch: 1 },
+            acknowledgments: [{ transactionId: 'y5', partitionId: first.partitionId, leaseId: first.leaseId, status: 'completed' }] })).json;
         assert.deepEqual([first.filtered, next.filtered, next.messages[0].transactionId], [true, true, 'y7']);
     });
 
@@ -66,7 +67,7 @@ describe('the pops of a filtered group', () => {
         const [m] = (await poll).messages, target = unique();
         const done = await g.call('POST', '/api/v1/transaction', { operations: [
             { type: 'ack', transactionId: 'y2', partitionId: m.partitionId, leaseId: m.leaseId, consumerGroup: 'g', status: 'completed' },
-            { type: 'link', items: [{ queue: target, source: { partitionId: m.partitionId, offset: m.offset } }] }] });
+            { type: 'link', queue: target, from: { partitionId: m.partitionId, offset: m.offset } }] });
         assert.equal(done.success, true, JSON.stringify(done));
         await c.queen.take(target, ['y2']);
         assert.equal((await g.depth()).pending, 0);
@@ -94,7 +95,7 @@ describe('the pops of a filtered group', () => {
         assert.equal((await c.queen.get(`/api/v1/resources/queues/${missing}`)).status, 404);
         refused(await new FilteredGroup(c.queen, await newQueue(c.queen, { profile: 'jobs' })).pop(), 'bad_source');
         refused(await c.queen.post('/api/v1/configure', { queue: g.queue, options: { profile: 'jobs' } }), 'bad_source');
-        refused(await c.queen.post('/api/v1/pop', { queues: [{ queue: g.queue, consumerGroup: 'g' }] }), 'bad_request');
+        refused(await c.queen.post('/api/v1/pop/queues', { queues: [{ queue: g.queue, consumerGroup: 'g' }] }), 'bad_request');
         await newQueue(c.queen, { from: g.queue });
         for (let n = 2; n < 64; n++) await g.take([], { consumerGroup: `g${n}` });
         refused(await g.pop({ consumerGroup: 'g64' }), 'too_many_readers');
@@ -107,6 +108,7 @@ describe('the pops of a filtered group', () => {
         assert.deepEqual([whole.json.messages.length, whole.json.filtered], [2, undefined]);
         await g.call('POST', '/api/v1/transaction', { positions: [{ queue: g.queue, partition: 'P', consumerGroup: 'g', offset: 2 }] });
         await g.push(['n3']);
+        await quiet(c.instance); // the workers read their lists of filtered groups
         await g.take(['y2'], { where: undefined });
     });
 
@@ -163,8 +165,11 @@ describe('the routes of a filtered group', () => {
     it('list its dead letters under the source, and replay them', async () => {
         const g = await start();
         await g.push(['n0', 'y1', 'y2', 'y3']);
-        const batch = await g.take(['y1', 'y2', 'y3']);
-        await batch.ack(['y1', 'y2', 'y3'].map((id) => [id, 'dlq']));
+        let batch;
+        for (const id of ['y1', 'y2', 'y3']) {
+            batch = await g.take([id], { batch: 1 });
+            await batch.ack([[id, 'dlq']]);
+        }
         const letters = (await c.queen.dlq({ queue: g.queue, consumerGroup: 'g' })).json.messages;
         assert.deepEqual(letters.map((l) => [l.queue, l.partitionId]), Array(3).fill([g.queue, batch.partitionId]));
         const copy = (await g.call('POST', `/api/v1/messages/${batch.partitionId}/y1/retry`)).replayedAs.transaction_id;
@@ -193,8 +198,7 @@ describe('the routes of a filtered group', () => {
         for (const target of ['export', 'status/queues?limit=1000'])
             assert.equal((await c.queen.get(`/api/v1/${target}`)).text.split(`"${g.queue}"`).length, 2, target);
         assert.equal((await json('messages?limit=1000')).messages.filter((m) => m.queue === g.queue).length, 3);
-        await refreshFigures(c.instance);
-        const samples = (await c.instance.psql('select queen.metrics_prometheus_v1()')).split('\n').filter((line) => line.includes(g.queue));
+        const samples = (await freshMetrics(c.instance)).split('\n').filter((line) => line.includes(g.queue));
         assert.ok(samples.includes(`queen_group_pending_messages{queue="${g.queue}",filtered="true",group="${name}"} 2`), samples.join('\n'));
         assert.equal(samples.filter((line) => line.startsWith('queen_queue_pending_messages')).length, 1);
     });
@@ -231,7 +235,7 @@ describe("the copies of a filtered group go with the source's messages", () => {
     it('by age, as a loss of the group', async () => {
         const g = await filled();
         await cutMessages(c.instance, g.queue, 'age');
-        assert.deepEqual([await copies(g), (await g.depth()).expired], [0, 4]);
+        assert.deepEqual([await copies(g), (await g.depth()).expiredUnread], [0, 4]);
     });
 
     it('by completed retention, which waits for the group', async () => {

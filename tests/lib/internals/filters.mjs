@@ -18,6 +18,8 @@ export const cutMessages = (instance, queue, rule) => instance.psql(`
         queen.log_retention_cut_v1(catalog.id, ${rule === 'age' ? "'infinity', null" : "null, 'infinity'"}, 1000)
     where queues.name = ${literal(queue)} and catalog.queue_id = queues.id`);
 
-/** Measures the figures of a scrape now. */
-export const refreshFigures = (instance) => instance.psql(`delete from queen.stats where topic = 'backlog';
-    insert into queen.stats (topic, value) values ('backlog', queen.metrics_backlog_v1(1000, 1000)) on conflict do nothing`);
+/** The database's part of a scrape, with the backlog as it is now. */
+export const freshMetrics = (instance) => instance.psql(`
+    insert into queen.stats (topic, value, measured_at) values ('backlog', queen.metrics_backlog_v1(1000, 1000), now())
+    on conflict (topic) do update set value = excluded.value;
+    select queen.metrics_prometheus_v1()`);
