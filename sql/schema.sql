@@ -76,6 +76,7 @@ create table queen.queues (
 create index queues_capped on queues (id) where max_concurrency > 0;
 create index queues_clearing on queues (id) where cleared_before is not null;
 create index queues_encrypted on queues (id) where encryption_enabled;
+create index queues_filters on queues (filter_of) where filter_of is not null;
 create index queues_limited on queues (id) where max_size > 0;
 create index queues_listed on queues ((octet_length(name) > 512), name collate "C");
 create index queues_namespace on queues (namespace);
@@ -85,6 +86,7 @@ create index queues_size_limited on queues (id) where retention_enabled and rete
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
 create index queues_with_group_options on queues (id) where group_overrides is not null;
+create trigger filter_source_changed after update on queues for each row when (new.filter_of is null) execute function filter_source_changed_v1();
 create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_changed after insert or update on queues for each row execute function log_wakeup_add_v1();

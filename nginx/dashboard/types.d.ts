@@ -30,10 +30,10 @@ declare namespace Api {
     type GroupOptions = Record<string, unknown>;
     type Source = string | { queue: string; where: string };
     interface Route { from?: RouteLink[]; partitionBy?: string; readers?: RouteLink[] }
-    interface RouteCount { queue: string; judged: number; matched: number }
+    interface RouteCount { group?: string; queue: string; judged: number; matched: number }
     interface RouteCounts { from?: RouteCount[]; readers?: RouteCount[] }
     interface RouteLink {
-        queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number;
+        group?: string; queue: string; where: string | null; oldestUnconsumedAt: string | null; lag: number; duplicates: number;
         obstacle: string | null; obstacleDetail: string | null;
     }
     interface ReaderFinding {

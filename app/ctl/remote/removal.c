@@ -63,11 +63,15 @@ static bool removal_send(struct client *client, const struct options *options,
            (options->value[OPT_DRY_RUN] != NULL || client_call(client, "DELETE", NULL));
 }
 
-/* Joins the member `path` of a list's elements with commas. NULL if the list is empty. */
-static const char *removal_names(struct arena *arena, struct json_iter list, const char *path)
+/* Joins the member `path` of a list's elements with commas. NULL if there is none. It leaves out
+ * the elements that have the member `skipped`, unless that is NULL. */
+static const char *removal_names(struct arena *arena, struct json_iter list, const char *path,
+                                 const char *skipped)
 {
     const char *names = NULL;
     for (struct json_value element; json_next(&list, &element);) {
+        if (skipped != NULL && answer_has(element, skipped))
+            continue;
         const char *name = answer_text(arena, element, path);
         names = names == NULL ? name : answer_format(arena, "%s, %s", names, name);
     }
@@ -79,7 +83,7 @@ static bool delete_check_readers(struct client *client, const struct options *op
                                  struct json_value queue)
 {
     const char *readers =
-        removal_names(&client->arena, answer_each(queue, "route.readers"), "queue");
+        removal_names(&client->arena, answer_each(queue, "route.readers"), "queue", "group");
     if (readers == NULL)
         return true;
     client->exit_code = CTL_FAILED;

@@ -18,9 +18,9 @@ function state({ obstacle, obstacleDetail, lag }, reader) {
 /** @param {'Source' | 'Reader'} role @param {Api.RouteLink[]} rows @param {Api.RouteCount[] | undefined} counts
  * @param {string} queue the page's own @param {import('../ui/dom.js').Content[]} more */
 function routeCard(role, rows, counts, queue, ...more) {
-    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.queue === row.queue);
+    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.queue === row.queue && entry.group === row.group);
     const element = card(`${role}s`, table(rows, [
-        [role, (row) => queueLink(row.queue)],
+        [role, (row) => (row.group === undefined ? queueLink(row.queue) : `Group ${row.group}`)],
         ['Condition', ({ where }) => (where === null ? el('span', 'muted', 'Every message') : el('code', '', where))],
         ['Lag', (row) => number(row.lag), 'figure'],
         ['Oldest unread', ({ oldestUnconsumedAt: oldest }) => (oldest ? since(oldest) : NONE), 'figure'],

@@ -203,6 +203,13 @@ describe('the routes of a filtered group', () => {
         assert.equal(samples.filter((line) => line.startsWith('queen_queue_pending_messages')).length, 1);
     });
 
+    it('show in queenctl, which deletes their queue without force', async () => {
+        const g = await start();
+        assert.ok((await c.instance.queenctl('lag', g.queue)).includes(`where ${WHERE}`));
+        await c.instance.queenctl('delete', g.queue, '--yes');
+        assert.equal(await hiddenQueues(c.instance, g.queue), 0);
+    });
+
     it('delete it with its group or its queue, without force', async () => {
         const name = unique('g'), g = await start({}, {}, name);
         await g.push(['y1', 'n2']);
