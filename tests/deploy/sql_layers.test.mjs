@@ -57,9 +57,9 @@ test('planner settings come in the known combinations', () => {
 });
 
 test('no function repeats the settings that all its callers give it', () => {
-    const inherits = (f, setting) => !isEntry(f) && f.callers.every((caller) => {
+    const inherits = (f, setting, below = []) => !isEntry(f) && f.callers.every((caller) => {
         const own = caller.settings.find((each) => each.split(' ')[0] === setting.split(' ')[0]);
-        return own ? own === setting : inherits(caller, setting);
+        return own ? own === setting : below.includes(caller) || inherits(caller, setting, [...below, f]);
     });
     assert.deepEqual(names((f) => f.settings.length > 0 && f.settings.every((setting) => inherits(f, setting))), []);
 });

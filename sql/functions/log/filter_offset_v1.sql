@@ -8,7 +8,7 @@
 create or replace function queen.filter_offset_v1(p_partition_id uuid, p_source_offset bigint)
 returns bigint
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
+set enable_sort = off
 as $$
 begin
     return coalesce(

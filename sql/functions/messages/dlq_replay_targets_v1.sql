@@ -8,7 +8,6 @@
 create or replace function queen.dlq_replay_targets_v1(p_partition_ids uuid[])
 returns uuid[]
 language plpgsql
-set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     v_queues text[];

@@ -7,7 +7,7 @@ const KEY = 7900;
 const LEASE_OF_A_PLACE = {
     table: 'log_consumers',
     event: 'update',
-    condition: "new.lease_acquired_at is distinct from old.lease_acquired_at and new.worker_id is not null and new.consumer_group ^@ '__QUEEN_READER__:'",
+    condition: "new.lease_acquired_at is distinct from old.lease_acquired_at and new.worker_id is not null and new.consumer_group ^@ '__QUEEN_'",
 };
 
 /* Makes every claim that leases something for a reader wait while a session holds HOLD_CLAIMS_SQL. */
