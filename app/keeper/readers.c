@@ -74,7 +74,7 @@ PG_STATEMENT(commit_statement, "reader_commit",
 
 PG_STATEMENT(filter_statement, "filter_commit",
              "select " STORE_COLUMNS " from queen.filter_commit_v1($1, $2, $3, $4, $5, $6, $7, $8, "
-                                     "$9, $10, $11, $12, $13, $14, $15)",
+             "$9, $10, $11, $12, $13, $14, $15)",
              FILTER_RUNS_TYPES, ACK_TYPES);
 
 PG_STATEMENT(holders_statement, "reader_holders",

@@ -354,7 +354,8 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         return;
     }
     if (name_is_filter_place(group)) {
-        request_answer_error(r, 400, "this group is the place of a filtered group; seek that group");
+        request_answer_error(r, 400,
+                             "this group is the place of a filtered group; seek that group");
         return;
     }
     struct report *report = report_new(w, r, dry_run ? &preview_statement : &seek_statement);

@@ -40,7 +40,8 @@ bool name_is_filter_place(struct slice group)
 int name_check_consumer(const char *field, struct slice group, struct err *err)
 {
     if (name_is_filter_place(group)) {
-        (void)err_set(err, "%s must not begin with %s, which is reserved for filtered groups", field, filter);
+        (void)err_set(err, "%s must not begin with %s, which is reserved for filtered groups",
+                      field, filter);
         return NAME_INVALID;
     }
     if (!name_is_reader_group(group))

@@ -35,7 +35,14 @@ PG_STATEMENT(move_statement, "dlq_move",
              " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
-enum { READ_QUEUE = LETTER_COLUMNS, READ_PARTITION, READ_GROUP, READ_KEEPS_ID, READ_EXPIRED, READ_SOURCE };
+enum {
+    READ_QUEUE = LETTER_COLUMNS,
+    READ_PARTITION,
+    READ_GROUP,
+    READ_KEEPS_ID,
+    READ_EXPIRED,
+    READ_SOURCE
+};
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS, MOVE_WARNING };
 
 struct replay {

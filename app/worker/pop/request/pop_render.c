@@ -133,7 +133,8 @@ static void render_delivered(struct pop_rendering *p, const struct pop_result *r
     render_end(&p->body, result);
 }
 
-/* An answer without the policy would tell a conflating client that the server is too old. The same holds for a condition. */
+/* An answer without the policy would tell a conflating client that the server is too old. The same
+ * holds for a condition. */
 static int render_empty(struct pop_rendering *p, const struct pop_result *result)
 {
     struct buf *out = &p->body;
@@ -180,7 +181,8 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         break;
     case POP_FILTERED:
         *refusal = (struct pop_refusal){.status = 400, .code = "bad_request"};
-        (void)err_set(&refusal->err, "queues: a filtered group cannot pop in a list; pop its queue by name");
+        (void)err_set(&refusal->err,
+                      "queues: a filtered group cannot pop in a list; pop its queue by name");
         break;
     case POP_REFUSED:
         *refusal = (struct pop_refusal){.status = 400, .code = result->code};
