@@ -1224,6 +1224,81 @@ create table queen.stream_cycles (
 create index stream_cycles_partition on stream_cycles (partition_id);
 
 
+-- == The feed ==
+
+-- A tenant that has called the feed (functions/feed/README.md).
+create table queen.feeds (
+    tenant uuid not null,
+    primary key (tenant)
+);
+
+-- How far a feed is numbered. Read it through feed_state_v1.
+create table queen.feed_states (
+    tenant uuid not null,
+    generation bigint not null default 0,        -- every write raises it
+    last_position bigint not null default 0,
+    resolved_at timestamptz not null default '1970-01-01 00:00:00+00',  -- later positions get later times
+    stepped_at timestamptz not null default '-infinity',
+    written_from timestamptz not null,           -- the next step searches the writes from this time on
+    writers jsonb not null default '{}'::jsonb,  -- the same for each writer that was open, by its key in feed_writers_v1
+    walk_queue_id uuid,                          -- with the next column, where the walk goes on; NULL = there is none
+    walk_partition_id uuid,
+    backlog_from timestamptz,                    -- the least head_at of its backlog; NULL = that is empty
+    primary key (tenant, generation)
+);
+
+-- A segment's position in a feed.
+create table queen.feed_entries (
+    tenant uuid not null,
+    "position" bigint not null,
+    ts timestamptz not null,  -- of the position
+    queue_id uuid not null,
+    partition_id uuid not null,
+    end_offset bigint not null,
+    place int not null,       -- orders the segments of a position
+    primary key (tenant, "position", place)
+);
+create unique index feed_entries_segment on feed_entries (partition_id, end_offset);
+
+-- A partition with segments that a step has left without a position.
+create table queen.feed_backlog (
+    partition_id uuid not null,
+    tenant uuid not null,
+    head_at timestamptz not null,  -- none of them is older
+    primary key (partition_id)
+);
+create index feed_backlog_order on feed_backlog (tenant, head_at);
+
+-- Deleted messages whose entries the keeper has yet to delete. Rows may repeat.
+create table queen.feed_cuts (
+    tenant uuid not null,
+    partition_id uuid not null,
+    before_offset bigint not null
+);
+create index feed_cuts_tenant on feed_cuts (tenant);
+
+-- A segment that is about to be numbered.
+create type queen.feed_segment as (
+    queue_id uuid,
+    partition_id uuid,
+    base_offset bigint,
+    end_offset bigint,
+    created_at timestamptz,
+    bytes bigint  -- uncompressed, about
+);
+
+-- What a read selects. A member that is NULL admits all.
+create type queen.feed_filter as (
+    queues text[],  -- patterns for `like`, as is shard_queues
+    namespace text,
+    partitions text[],
+    since timestamptz,
+    shard_count int,
+    shard_index int,
+    shard_queues text[]
+);
+
+
 -- == Ephemeral queues ==
 
 -- The options of a declared queue. A crash or failover empties the other tables of this subject.

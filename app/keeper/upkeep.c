@@ -169,6 +169,23 @@ static void upkeep_add_work(struct upkeep *u)
                                     .routine = true});
 }
 
+/* Reads take steps too, so these only keep a read from finding much to do. */
+static void upkeep_add_feeds(struct upkeep *u, const struct settings *s)
+{
+    upkeep_add(u, (struct upkeep_task){.what = "steps of feeds",
+                                       .statement = {.name = "feeds_step",
+                                                     .sql = "select queen.feeds_step_v1($1, $2)"},
+                                       .arguments = {2000, 5},
+                                       .interval_ms = 2000,
+                                       .routine = true});
+    upkeep_add(u, (struct upkeep_task){.what = "feed entries of deleted messages purged",
+                                       .statement = {.name = "feed_purge",
+                                                     .sql = PURGE_SQL("queen.feed_purge_v1($1)")},
+                                       .arguments = {2000},
+                                       .interval_ms = (uint64_t)s->retention_interval_ms,
+                                       .routine = true});
+}
+
 struct upkeep *upkeep_new(struct keeper *keeper)
 {
     struct upkeep *u = mem_zalloc(sizeof *u);
@@ -263,6 +280,7 @@ struct upkeep *upkeep_new(struct keeper *keeper)
     upkeep_add_history(u, s);
     upkeep_add_sqs(u, s);
     upkeep_add_work(u);
+    upkeep_add_feeds(u, s);
     return u;
 }
 

@@ -11,6 +11,8 @@ struct clause *clause_begin(struct where *where, struct arena *arena, struct err
         where->conditions = arena_zarray(arena, WHERE_MAX_CONDITIONS, sizeof *where->conditions);
     struct clause *clause = arena_alloc(arena, sizeof *clause);
     *clause = (struct clause){.condition = &where->conditions[where->count++]};
+    clause->condition->most_operands =
+        where->is_for_feed ? WHERE_MAX_FEED_VALUES : WHERE_MAX_VALUES;
     return clause;
 }
 

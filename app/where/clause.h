@@ -19,6 +19,10 @@ struct clause {
 [[nodiscard]] struct clause *clause_begin(struct where *where, struct arena *arena,
                                           struct err *err);
 
+/* where_parse_text() into a `where` that has no condition yet. */
+[[nodiscard]] bool clause_parse_text(struct slice text, struct arena *arena, struct where *out,
+                                     struct err *err);
+
 /* Returns `right` if `left` is NULL. */
 struct clause *clause_join(enum clause_kind kind, const struct clause *left, struct clause *right,
                            struct arena *arena);

@@ -39,6 +39,9 @@ bool condition_set_op(struct condition *condition, struct slice name, bool after
     if (!found)
         return err_set(err, "expected an operator: =, !=, <, <=, >, >=, in, exists, contains, "
                             "prefix or !prefix");
+    if (field_is_number(&condition->field) && condition->op >= OP_CONTAINS)
+        return err_set(err, "%s does not apply to %s, which is a number",
+                       condition_op_name(condition), field_root_name(&condition->field));
     return condition->op != OP_CONTAINS || condition->field.root == FIELD_DATA ||
            err_set(err, "contains looks for an element of an array, but a value of %s is text",
                    field_root_name(&condition->field));
@@ -59,8 +62,11 @@ static bool condition_check_operand(const struct condition *condition, enum json
 {
     enum condition_op op = condition->op;
     const char *name = condition_op_name(condition), *found = json_type_name(type);
-    if (condition->operands.count == WHERE_MAX_VALUES)
-        return err_set(err, "the limit is %d values for in", WHERE_MAX_VALUES);
+    if (condition->operands.count == condition->most_operands)
+        return err_set(err, "the limit is %zu values for in", condition->most_operands);
+    if (field_is_number(&condition->field))
+        return type == JSON_NUMBER || err_set(err, "a value for %s must be a number, found %s",
+                                              field_root_name(&condition->field), found);
     if (type == JSON_STRING)
         return true;
     if (op == OP_PREFIX || op == OP_NOT_PREFIX)

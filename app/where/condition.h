@@ -35,6 +35,7 @@ struct condition {
     enum condition_op op;
     struct operand_list operands; /* none for `exists`, any number for `in`, else one */
     size_t value_count;           /* the operands, and their elements at any depth */
+    size_t most_operands;
 };
 
 /* Sets the operator, once the field is set. With `after_not`, it must be a word. */

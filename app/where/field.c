@@ -9,6 +9,8 @@ static const char *const root_names[] = {
     [FIELD_TRANSACTION_ID] = "transactionId",
     [FIELD_HEADERS] = "headers",
     [FIELD_DATA] = "data",
+    [FIELD_POSITION] = "position",
+    [FIELD_OFFSET] = "offset",
 };
 
 const char *field_root_name(const struct field *field)
@@ -16,15 +18,27 @@ const char *field_root_name(const struct field *field)
     return root_names[field->root];
 }
 
-bool field_begin(struct slice word, struct field *out, struct err *err)
+static bool root_find(struct slice word, enum field_root first, enum field_root last,
+                      struct field *out)
 {
-    for (enum field_root root = FIELD_QUEUE; root <= FIELD_DATA; root++) {
+    for (enum field_root root = first; root <= last; root++) {
         if (slice_is_any_case(word, root_names[root])) {
             *out = (struct field){.root = root};
             return true;
         }
     }
-    return err_set(err, "expected a field: queue, partition, transactionId, headers.NAME, data or "
+    return false;
+}
+
+bool field_parse_number(struct slice word, struct field *out)
+{
+    return root_find(word, FIELD_POSITION, FIELD_OFFSET, out);
+}
+
+bool field_begin(struct slice word, struct field *out, struct err *err)
+{
+    return root_find(word, FIELD_QUEUE, FIELD_DATA, out) ||
+           err_set(err, "expected a field: queue, partition, transactionId, headers.NAME, data or "
                         "data.PATH");
 }
 

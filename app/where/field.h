@@ -15,9 +15,18 @@ struct where_message {
     struct slice queue, partition, transaction_id; /* plain text, as clients know them */
     struct slice headers;                          /* a valid JSON object, or empty */
     struct slice data;                             /* valid JSON, or empty */
+    int64_t position, offset;                      /* only in the feed */
 };
 
-enum field_root { FIELD_QUEUE, FIELD_PARTITION, FIELD_TRANSACTION_ID, FIELD_HEADERS, FIELD_DATA };
+enum field_root {
+    FIELD_QUEUE,
+    FIELD_PARTITION,
+    FIELD_TRANSACTION_ID,
+    FIELD_HEADERS,
+    FIELD_DATA,
+    FIELD_POSITION,
+    FIELD_OFFSET
+};
 
 struct field {
     enum field_root root;
@@ -36,6 +45,14 @@ struct field {
 [[nodiscard]] bool field_add_step(struct field *field, struct slice step, struct arena *arena,
                                   struct err *err);
 [[nodiscard]] bool field_end(const struct field *field, struct err *err);
+
+/* Reads position or offset, the numbers that only the feed has. False for any other word. */
+[[nodiscard]] bool field_parse_number(struct slice word, struct field *out);
+
+static inline bool field_is_number(const struct field *field)
+{
+    return field->root == FIELD_POSITION || field->root == FIELD_OFFSET;
+}
 
 const char *field_root_name(const struct field *field);
 

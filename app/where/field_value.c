@@ -2,6 +2,9 @@
 #include "where/decimal.h"
 #include "where/field.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 enum { INDEX_MAX_DIGITS = 9 }; /* no payload has more elements */
 
 static struct json_value object_member(struct json_value object, struct slice name,
@@ -54,6 +57,13 @@ static struct where_value path_follow(const struct field *field, struct slice js
     return where_value_decode(value, scratch);
 }
 
+static struct where_value number_value(int64_t number, struct arena *scratch)
+{
+    char digits[sizeof "-9223372036854775808"];
+    (void)snprintf(digits, sizeof digits, "%" PRId64, number);
+    return (struct where_value){JSON_NUMBER, arena_copy(scratch, slice_of(digits))};
+}
+
 struct where_value field_value(const struct field *field, const struct where_message *message,
                                struct arena *scratch)
 {
@@ -66,6 +76,10 @@ struct where_value field_value(const struct field *field, const struct where_mes
         return (struct where_value){JSON_STRING, message->transaction_id};
     case FIELD_HEADERS:
         return path_follow(field, message->headers, scratch);
+    case FIELD_POSITION:
+        return number_value(message->position, scratch);
+    case FIELD_OFFSET:
+        return number_value(message->offset, scratch);
     default:
         return path_follow(field, message->data, scratch);
     }

@@ -115,6 +115,12 @@ static bool operator_read(struct slice name, struct clause *clause, struct err *
     return condition_set_op(clause->condition, name, clause->negated, err);
 }
 
+static bool field_read(const struct parser *parser, struct slice text, struct field *field)
+{
+    return (parser->where->is_for_feed && field_parse_number(text, field)) ||
+           field_parse(text, parser->arena, field, parser->err);
+}
+
 /* This and the next functions return NULL after an error. */
 static struct clause *condition_read(struct parser *parser, struct json_value element)
 {
@@ -125,7 +131,7 @@ static struct clause *condition_read(struct parser *parser, struct json_value el
     bool read =
         clause != NULL && parts_read(element, arena, &parts, err) &&
         part_check_string(parts.field, "field", err) &&
-        field_parse(json_string_bytes(parts.field, arena), arena, &clause->condition->field, err) &&
+        field_read(parser, json_string_bytes(parts.field, arena), &clause->condition->field) &&
         part_check_string(parts.op, "op", err) &&
         operator_read(json_string_bytes(parts.op, arena), clause, err) &&
         operands_read(parser, parts.value, clause->condition);
@@ -224,14 +230,14 @@ static struct clause *clause_read(struct parser *parser, struct json_value eleme
     return series_read(parser, connective.value, kind, depth + 1);
 }
 
-bool where_parse(struct json_value value, struct arena *arena, struct where *out, struct err *err)
+static bool where_read(struct json_value value, struct arena *arena, struct where *out,
+                       struct err *err)
 {
     struct parser parser = {out, arena, err};
-    *out = (struct where){0};
     if (!json_present(value))
         return true;
     if (value.type == JSON_STRING)
-        return where_parse_text(json_string_bytes(value, arena), arena, out, err);
+        return clause_parse_text(json_string_bytes(value, arena), arena, out, err);
     if (value.type != JSON_ARRAY && value.type != JSON_OBJECT)
         return err_set(err, "expected text, a list of conditions or an object, found %s",
                        json_type_name(value.type));
@@ -243,4 +249,17 @@ bool where_parse(struct json_value value, struct arena *arena, struct where *out
     else
         return true;
     return out->root != NULL && text_form_check_length(out, err);
+}
+
+bool where_parse(struct json_value value, struct arena *arena, struct where *out, struct err *err)
+{
+    *out = (struct where){0};
+    return where_read(value, arena, out, err);
+}
+
+bool where_parse_for_feed(struct json_value value, struct arena *arena, struct where *out,
+                          struct err *err)
+{
+    *out = (struct where){.is_for_feed = true};
+    return where_read(value, arena, out, err);
 }

@@ -79,7 +79,10 @@ static bool string_read(struct parser *parser, struct slice *out)
 
 static bool field_read(struct parser *parser, struct field *field)
 {
-    if (!field_begin(word_read(parser, ""), field, parser->err))
+    struct slice word = word_read(parser, "");
+    if (parser->where->is_for_feed && field_parse_number(word, field))
+        return true;
+    if (!field_begin(word, field, parser->err))
         return false;
     while (parser_take(parser, ".")) {
         struct slice step = {0};
@@ -235,9 +238,8 @@ static size_t character_position(const char *start, const char *at)
     return position;
 }
 
-bool where_parse_text(struct slice text, struct arena *arena, struct where *out, struct err *err)
+bool clause_parse_text(struct slice text, struct arena *arena, struct where *out, struct err *err)
 {
-    *out = (struct where){0};
     if (slice_trim(text).n == 0)
         return true;
     struct parser parser = {
@@ -249,4 +251,10 @@ bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
     if (!read)
         return err_prefix(err, "at character %zu", character_position(text.p, parser.token));
     return text_form_check_length(out, err);
+}
+
+bool where_parse_text(struct slice text, struct arena *arena, struct where *out, struct err *err)
+{
+    *out = (struct where){0};
+    return clause_parse_text(text, arena, out, err);
 }

@@ -21,6 +21,7 @@
 enum {
     WHERE_MAX_CONDITIONS = 16,
     WHERE_MAX_VALUES = 64,        /* of one `in` */
+    WHERE_MAX_FEED_VALUES = 256,  /* the same in a read of the feed */
     WHERE_MAX_TEXT_BYTES = 16384, /* of what where_write() writes */
     /* Levels of `not` and parentheses, of JSON's and, or and not, or of arrays in a value. With two
      * for each condition, either form can express all that the other can. */
@@ -35,6 +36,7 @@ struct where {
     const struct clause *root;
     struct condition *conditions; /* those of the tree, from left to right */
     size_t count;
+    bool is_for_feed;
 };
 
 /* Reads a string in the text form, a list or an object. An absent value, null, an empty list and
@@ -45,6 +47,10 @@ struct where {
                                struct err *err);
 [[nodiscard]] bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
                                     struct err *err);
+
+/* where_parse() that also knows the fields position and offset. */
+[[nodiscard]] bool where_parse_for_feed(struct json_value value, struct arena *arena,
+                                        struct where *out, struct err *err);
 
 /* Appends the text form that answers show; nothing for no condition. */
 void where_write(const struct where *where, struct buf *out);

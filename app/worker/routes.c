@@ -28,6 +28,7 @@
 #include "worker/control/why.h"
 #include "worker/core/task_header.h"
 #include "worker/ephemeral/ephemeral.h"
+#include "worker/feed/feed.h"
 #include "worker/fetch/fetch.h"
 #include "worker/flows/flow_show.h"
 #include "worker/jobs/jobs.h"
@@ -303,6 +304,7 @@ static const struct route routes[] = {
      .reach = BY_GRANT},
     {"POST", "api/v1/partitions/changed", ACCESS_READ, WORK_FETCH, fetch_handle_changed,
      .reach = BY_GRANT},
+    {"POST", "api/v1/feed", ACCESS_READ, WORK_FETCH, feed_handle, .reach = BY_QUEUE},
     {"POST", "api/v1/ephemeral/push", ACCESS_WRITE, WORK_KEYS, ephemeral_handle_push,
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
      .change = {.lacks = STRAY_APPEND | STRAY_DELAY}},

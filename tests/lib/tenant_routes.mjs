@@ -171,6 +171,7 @@ export const byQueue = {
     'POST api/v1/fetch': (w) => [[`${V1}/fetch`, '"held"', { entries: [{ queue: w.queue, partition: w.mark, offset: 0 }] }]],
     'POST api/v1/fetch/offsets': (w) => [[`${V1}/fetch/offsets`, '"offset":0', { entries: [{ queue: w.queue, partition: w.mark, timestamp: 0 }] }]],
     'POST api/v1/partitions/changed': (w) => [[`${V1}/partitions/changed`, w.mark, { entries: [{ queue: w.queue }] }]],
+    'POST api/v1/feed': (w) => [[`${V1}/feed`, '"held"', { from: 'earliest', queues: [w.queue] }]],
     'POST api/v1/ephemeral/push': (w) => [[`${V1}/ephemeral/push`, (r) => r.pushed === 1, ephemeral(w)]],
     'GET api/v1/ephemeral/pop': (w) => [[`${V1}/ephemeral/pop?queue=${w.queue}&batch=50`, w.mark]],
     'POST api/v1/ephemeral/ack': (w) => [[`${V1}/ephemeral/ack`, 'stale', { queue: w.queue, acks: [{ id: 'e:0:p:1' }] }]],

@@ -104,6 +104,10 @@ static int poll_render(struct admin_call *call, const PGresult *result, struct b
     poll->again_ms = LONG_POLL_FALLBACK_MS;
     poll->ran_ms = loop_now_ms(call->w->loop);
     int status = poll->render(poll, result, body);
+    if (status == LONG_POLL_NEXT) {
+        admin_call_start(call);
+        return 0;
+    }
     if (status != 0)
         poll_leave(poll);
     else

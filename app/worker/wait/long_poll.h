@@ -10,6 +10,8 @@ enum { LONG_POLL_FALLBACK_MS = 1000 };
 
 /* From render(): the poll ends without an answer, and restart() takes over the request. */
 enum { LONG_POLL_RESTART = -1 };
+/* From render(), which may have changed the call's statement: the run goes on with that one. */
+enum { LONG_POLL_NEXT = -2 };
 
 /* Embedded in a zeroed object of the request's arena, and set up with admin_call_init(). */
 struct long_poll {

@@ -1,8 +1,9 @@
 -- log_partition_deleted_v1: the trigger that refuses to delete a partition that the catalog still
 -- has.
 --
--- Its name could never be used again. The trigger also has the partition's bytes taken off.
--- Tables:     log_catalog (read), those of log_recount_add_v1
+-- Its name could never be used again. The trigger also has the partition's bytes taken off, and
+-- its entries in the feed deleted.
+-- Tables:     log_catalog (read), those of log_recount_add_v1 and feed_cut_add_v1
 create or replace function queen.log_partition_deleted_v1()
 returns trigger
 language plpgsql
@@ -13,6 +14,9 @@ begin
         raise exception 'partitions are deleted by log_partitions_drop_v1' using errcode = '40001';
     end if;
     perform queen.log_recount_add_v1(d.queue_id, d.id) from deleted d;
+    perform queen.feed_cut_add_v1(d.queue_id, d.id, d.last_offset + 1)
+    from deleted d
+    where d.log_start <= d.last_offset;
     return null;
 end
 $$;

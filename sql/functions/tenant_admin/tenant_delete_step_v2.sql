@@ -7,7 +7,7 @@
 --             step deletes one kind of data and at most one queue, so it keeps the lock order.
 -- Tables:     outbox, log_timers, schedules, those of queue_delete_v2, kv, message_traces,
 --             stream_queries, ephemeral queues, label_subscriptions, workers, dropped_partitions,
---             lease_holders (delete), those of flows_tenant_delete_v1
+--             lease_holders (delete), those of flows_tenant_delete_v1 and feed_delete_v1
 -- Locks:      the rows of that one kind
 create or replace function queen.tenant_delete_step_v2(
     p_tenant uuid, out kind text, out deleted bigint
@@ -120,6 +120,7 @@ begin
     -- 4. The last call deletes what is not counted, and waits for the standby.
     if deleted = 0 then
         perform queen.flows_tenant_delete_v1(c_tenant);
+        perform queen.feed_delete_v1(p_tenant);
         delete from queen.label_subscriptions where label_subscriptions.tenant = c_tenant;
         delete from queen.workers where workers.tenant = c_tenant;
         delete from queen.lease_holders where lease_holders.tenant = c_tenant;

@@ -4,7 +4,7 @@
 -- catalog.
 -- Algorithm:  the updater holds the partition, so no existing row of log_work can be leaving.
 -- Tables:     log_work (insert), log_catalog (update), log_groups (read), those of
---             log_spared_changed_v1 and log_recount_add_v1
+--             log_spared_changed_v1, log_recount_add_v1 and feed_cut_add_v1
 -- Locks:      the log_catalog row; those of log_recount_add_v1 and log_work_hold_v1
 create or replace function queen.log_partition_changed_v1()
 returns trigger
@@ -23,6 +23,7 @@ begin
     end if;
     if old.log_start <> new.log_start then
         perform queen.log_recount_add_v1(new.queue_id, new.id);
+        perform queen.feed_cut_add_v1(new.queue_id, new.id, new.log_start);
     end if;
     if old.last_offset <> new.last_offset or old.log_start <> new.log_start then
         perform queen.log_work_hold_v1();

@@ -106,7 +106,7 @@ const switches = {
 };
 
 const exempt = {
-    'only reads': ['POST api/v1/fetch', 'POST api/v1/fetch/offsets', 'POST api/v1/partitions/changed', 'POST api/v1/resources/kv/list',
+    'only reads': ['POST api/v1/fetch', 'POST api/v1/fetch/offsets', 'POST api/v1/partitions/changed', 'POST api/v1/feed', 'POST api/v1/resources/kv/list',
         'POST streams/v1/state/get', 'POST streams/v1/state/partitions', 'GET api/v1/system/maintenance', 'GET api/v1/system/maintenance/pop',
         'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state'],
     'stores data': ['POST api/v1/push', 'POST api/v1/ephemeral/push', 'POST api/v1/traces', 'PUT api/v1/kv/:/*'],

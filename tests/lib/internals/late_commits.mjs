@@ -10,6 +10,15 @@ export const gateCommits = (instance) => instance.psql(`
     create constraint trigger gate after update on queen.queues initially deferred for each row execute function public.gate();
     alter function public.gate() set lock_timeout = 0`);
 
+/* After gateCommits(): the messages of queues with this name, in any tenant, no longer wait. */
+export const passGate = (instance, queue) => instance.psql(`
+    create or replace function public.gate() returns trigger language plpgsql set lock_timeout = 0 as $$
+    begin
+        perform pg_advisory_xact_lock_shared(${KEY})
+        where not exists (select from queen.log_queue_of_v1((to_jsonb(new) ->> 'partition_id')::uuid) as q where queen.name_plain_v1(q.name) = '${queue}');
+        return null;
+    end $$`);
+
 export const HOLD_COMMITS_SQL = `select pg_advisory_xact_lock(${KEY})`;
 
 export const commitWaits = async (instance) => await instance.psql(`select count(*) from pg_locks where objid = ${KEY} and not granted`) !== '0';

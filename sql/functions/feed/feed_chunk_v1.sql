@@ -1,0 +1,47 @@
+-- feed_chunk_v1: the entries of a range of positions that the caller may see and a filter admits,
+-- in the feed's order.
+--
+-- Parameters: p_filter  a NULL member admits all. Queues are patterns for `like`.
+-- Tables:     feed_entries, log_catalog (read), those of feed_queue_v1 and log_cleared_v1
+-- Locks:      none
+create or replace function queen.feed_chunk_v1(
+    p_tenant uuid, p_from bigint, p_upto bigint, p_filter queen.feed_filter
+)
+returns table (
+    "position" bigint, ts timestamptz, queue text, partition text, partition_id uuid,
+    end_offset bigint
+)
+language sql stable
+as $$
+    select entry.position, entry.ts, chosen.name, part.label, chosen.partition_id, entry.end_offset
+    from (
+        select named.name, listed.queue_id, listed.partition_id, listed.entries
+        from (
+            select e.queue_id, e.partition_id, array_agg(e) as entries
+            from queen.feed_entries e
+            where e.tenant = p_tenant
+              and e.position between p_from and p_upto
+              and (e.ts < p_filter.since) is not true
+            group by e.queue_id, e.partition_id
+        ) as listed
+        cross join lateral queen.feed_queue_v1(p_tenant, listed.queue_id) as q
+        cross join lateral (select queen.name_plain_v1(q.name) offset 0) as named (name)
+        where queen.scope_has_v1(q.name)
+          and (q.namespace = p_filter.namespace) is not false
+          and (named.name like any (p_filter.queues)) is not false
+        offset 0
+    ) as chosen
+    cross join lateral (
+        select queen.partition_label_v1(k.name), cleared.upto
+        from queen.log_catalog_v1(chosen.partition_id) as k,
+             queen.log_cleared_v1(chosen.queue_id, chosen.partition_id) as cleared
+        offset 0
+    ) as part (label, cleared_upto)
+    cross join lateral unnest(chosen.entries) as entry
+    where (part.label = any (p_filter.partitions)) is not false
+      and (p_filter.shard_count is null
+           or not coalesce(chosen.name like any (p_filter.shard_queues), true)
+           or queen.feed_shard_v1(part.label, p_filter.shard_count) = p_filter.shard_index)
+      and (entry.end_offset <= part.cleared_upto) is not true
+    order by entry.position, entry.place;
+$$;

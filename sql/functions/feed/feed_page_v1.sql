@@ -1,0 +1,78 @@
+-- feed_page_v1: reads the segments of whole positions, in the feed's order.
+--
+-- Parameters: p_from, p_upto  positions, inclusive
+--             p_filter        as for feed_chunk_v1
+--             p_messages, p_bytes  no further position is begun after so many messages, or so many
+--                             uncompressed bytes
+-- Returns:    the segments, then a row without a blob. Its position is the last that was examined,
+--             and its time that of the last entry up to there, if the call has met one.
+-- Algorithm:  an entry names its segment by the last offset, because a truncation may raise the
+--             first. Entries are examined in chunks, up to a limit.
+-- Tables:     feed_entries, log_segments (read), those of feed_chunk_v1
+-- Locks:      none
+create or replace function queen.feed_page_v1(
+    p_tenant uuid, p_from bigint, p_upto bigint, p_filter queen.feed_filter, p_messages bigint,
+    p_bytes bigint
+)
+returns table (
+    "position" bigint, ts timestamptz, queue text, partition text, partition_id uuid,
+    base_offset bigint, blob bytea
+)
+language plpgsql stable
+set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
+set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
+as $$
+declare
+    c_chunk_rows constant int := least(p_messages, 250);
+    c_chunks constant int := 80;
+    v_chunk_end bigint;
+    v_chunk_ts timestamptz;
+    v_entry record;
+begin
+    position := p_from - 1;
+    <<chunks>>
+    for chunk in 1 .. c_chunks loop
+        select max(ahead.position), max(ahead.ts)
+        into v_chunk_end, v_chunk_ts
+        from (
+            select entry.position, entry.ts
+            from queen.feed_entries entry
+            where entry.tenant = p_tenant
+              and entry.position between feed_page_v1.position + 1 and p_upto
+            order by entry.position
+            limit c_chunk_rows
+        ) as ahead;
+        if v_chunk_end is null then
+            position := p_upto;
+            exit;
+        end if;
+        for v_entry in
+            select *
+            from queen.feed_chunk_v1(p_tenant, feed_page_v1.position + 1, v_chunk_end, p_filter)
+        loop
+            exit chunks when v_entry.position > position and least(p_messages, p_bytes) <= 0;
+            select v_entry.position, v_entry.ts, v_entry.queue, v_entry.partition,
+                   v_entry.partition_id, segment.base_offset, segment.blob
+            into position, ts, queue, partition, partition_id, base_offset, blob
+            from (select) as always
+            left join lateral (
+                select stored.base_offset, stored.blob
+                from queen.log_segments stored
+                where stored.partition_id = v_entry.partition_id
+                  and stored.base_offset <= v_entry.end_offset
+                order by stored.base_offset desc
+                limit 1
+            ) as segment on true;
+            continue when blob is null;
+            p_messages := p_messages - (v_entry.end_offset + 1 - base_offset);
+            p_bytes := p_bytes - greatest(queen.log_segment_size_v1(blob), length(blob));
+            return next;
+        end loop;
+        position := v_chunk_end;
+        ts := v_chunk_ts;
+        exit when position = p_upto or least(p_messages, p_bytes) <= 0;
+    end loop;
+    blob := null;
+    return next;
+end
+$$;
