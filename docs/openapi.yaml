@@ -4775,6 +4775,77 @@ paths:
                         next: {type: [string, 'null']}
                         error: {type: string, enum: [UNKNOWN_TOPIC_OR_PARTITION, BAD_CURSOR]}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/feed:
+    post:
+      operationId: readFeed
+      summary: Read the stored messages of all queues in one order
+      description: >-
+        A page has whole positions, even beyond its limits. An unknown field is a 400. A position over 2^20 beyond the newest is a
+        503 `feed_position_ahead`. A read from now is a 503 `feed_catching_up` while many older messages lack a position.
+      tags: [Reads without a lease]
+      x-access: read
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                from:
+                  description: The first position. The default is now.
+                  anyOf: [{type: integer, format: int64, minimum: 0}, {type: string, pattern: '^(earliest|now|[0-9]{1,18})$'}]
+                since: {$ref: '#/components/schemas/Time', description: Leaves out the entries with an earlier ts.}
+                queues: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/Name'}, description: A name may have * and ?.}
+                namespace: {$ref: '#/components/schemas/Name'}
+                partitions: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/Name'}}
+                where:
+                  type: [string, array, object]
+                  description: As for a reading queue, but also with the fields position and offset, and up to 256 values for in.
+                kinds: {type: array, maxItems: 16, items: {type: string, enum: [push]}}
+                shard:
+                  type: object
+                  description: Only the partitions whose name's 32-bit FNV-1a hash, modulo count, is index.
+                  required: [count, index]
+                  properties:
+                    count: {type: integer, minimum: 1, maximum: 4096}
+                    index: {type: integer, minimum: 0, maximum: 4095}
+                    queues: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/Name'}, description: Other queues are read whole.}
+                maxRecords: {type: integer, format: int64, minimum: 0, description: 'The default is 1000, and the most 10000.'}
+                maxBytes: {type: integer, format: int64, minimum: 0, description: 'Of payloads and headers. The default is 1 MiB, and the most 16 MiB.'}
+                maxWaitMs: {type: integer, format: int64, minimum: 0, description: 'The wait for a match. The default is 0, and the most 30000.'}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [entries, next, applied, caughtUp, resolvedTs]
+                properties:
+                  entries:
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, position, queue, partition, partitionId, offset, id, transactionId, payload, ts]
+                      properties:
+                        kind: {type: string, enum: [push]}
+                        position: {type: integer}
+                        queue: {type: string}
+                        partition: {type: string}
+                        partitionId: {type: string, format: uuid}
+                        offset: {type: integer}
+                        id: {type: string, format: uuid}
+                        transactionId: {type: string}
+                        payload: {}
+                        ts: {type: string, format: date-time, description: The time of the position. It can be later than the message's createdAt.}
+                        traceId: {type: string}
+                        producerSub: {type: string}
+                        headers: {type: object}
+                        replayOf: {type: object}
+                  next: {type: integer, description: Send it as from in the next call.}
+                  applied: {type: integer, description: The newest position.}
+                  caughtUp: {type: boolean, description: Every push that was answered before the call lies before next.}
+                  resolvedTs: {type: string, format: date-time, description: Every entry from next on has a later ts.}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/ephemeral/push:
     post:
       operationId: pushEphemeral

@@ -24,7 +24,7 @@ end $$;
 
 create function pg_temp.catch_up(p_tenant int, p_rows int) returns int language plpgsql as $$
 begin
-    for step in 1 .. 1000 loop
+    for step in 1 .. 200 loop
         if not (queen.feed_step_v1(pg_temp.tenant(p_tenant), p_rows)).is_behind then
             return step;
         end if;

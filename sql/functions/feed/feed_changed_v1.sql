@@ -1,11 +1,12 @@
 -- feed_changed_v1: the partitions with a segment that the feed's last stored step could not see,
--- and that has no position.
+-- and that has no position. Those of the backlog are left out.
 --
 -- Parameters: p_writers  the xids of feed_writers_v1 by key, read before the caller's snapshot
 --             p_most     partitions
 -- Algorithm:  a writer that this snapshot cannot see yet is left out, so one that stays open costs
 --             nothing until it ends. last_write_at lags last_created_at by up to a second.
--- Tables:     log_partitions, clock_steps (read), those of feed_queue_v1 and feed_head_v1
+-- Tables:     log_partitions, clock_steps, feed_backlog (read), those of feed_queue_v1 and
+--             feed_head_v1
 -- Locks:      none
 create or replace function queen.feed_changed_v1(
     p_state queen.feed_states, p_writers jsonb, p_most int
@@ -36,6 +37,9 @@ begin
             offset 0
         ) as part
         where (select true from queen.feed_queue_v1(p_state.tenant, part.queue_id))
+          and (
+              select true from queen.feed_backlog listed where listed.partition_id = part.id
+          ) is null
           and (select true from queen.feed_head_v1(part.id))
         limit p_most
     );

@@ -124,7 +124,7 @@ describe('the feed', () => {
         await c.queen.configure(`${queue}.reader`, { from: [`${queue}.timed`] });
         assert.equal((await c.queen.post('/api/v1/ephemeral/push', { queue: `${queue}.e`, messages: [{ payload: 1 }] })).status, 201);
         await c.queen.push(queue, ['job']);
-        await c.queen.pushItems([item(`${queue}.timed`, 'p', 'timer', { delayMs: 1 })]);
+        await c.queen.pushItems([item(`${queue}.timed`, 'p', 'timer', { delaySeconds: 1 })]);
         const found = await until(async () => {
             const read = await entries({ from });
             return read.length >= 3 && read;

@@ -81,6 +81,7 @@ describe('least privilege', () => {
         assert.equal((await call('GET', `messages/search?queue=flow&transactionId=${tick}`)).messages.length, 1);
         for (const target of ['schedules', 'resources/queue-options', 'resources/activity?queue=flow']) await call('GET', target);
         assert.equal((await call('POST', 'partitions/changed', { entries: [{ queue: 'flow' }] })).entries[0].partitions.length, 1);
+        assert.notEqual((await call('POST', 'feed', { from: 'earliest', queues: ['flow'] })).entries.length, 0);
         assert.equal((await call('DELETE', 'schedules/flow/k')).deleted, true);
         await call('DELETE', 'consumer-groups/g/queues/flow');
     });
