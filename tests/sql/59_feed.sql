@@ -83,8 +83,12 @@ create function pg_temp.costs(p_tenant int, p_size int, out step bigint, out pag
 declare
     c_step constant text := format('select queen.feed_step_v1(%L, 20)', pg_temp.tenant(p_tenant));
 begin
-    perform pg_temp.write(p_tenant, array['p' || n % p_size], array[n]) from generate_series(1, 3 * p_size) as n;
-    update queen.log_partitions set last_write_at = '2000-01-01', last_created_at = '2000-01-01' where last_write_at > '2000-01-01';
+    -- Pushes would count as recent writes.
+    with queue as (insert into queen.queues (name) values (pg_temp.queue(p_tenant)) returning id),
+         catalog as (insert into queen.log_catalog (queue_id, name) select id, 'p' || n from queue, generate_series(1, p_size) as n returning *),
+         part as (insert into queen.log_partitions (id, queue_id, name, last_offset) select id, queue_id, name, 2 from catalog returning *)
+    insert into queen.log_segments (partition_id, base_offset, end_offset, created_at, blob)
+    select id, n, n, now() - interval '1 day' + (n * p_size + substr(name, 2)::int) * interval '1 s', 'x' from part, generate_series(0, 2) as n;
     while (select walk_queue_id is null from queen.feed_state_v1(pg_temp.tenant(p_tenant))) is not true loop
         execute c_step;
     end loop;

@@ -46,6 +46,14 @@ describe('the feed', () => {
         assert.equal(await feedRows(c.instance, other.id), 0);
     });
 
+    it('starts from now only after a history that takes several steps', async () => {
+        const tenant = await tenantWith();
+        await tenant.call('POST', 'push', { items: Array.from({ length: 2100 }, (_, n) => ({ queue: 'wide', partition: `p${n}`, payload: n })) });
+        const { next, caughtUp } = await tenant.page({});
+        assert.deepEqual([caughtUp, await tenant.entries({ from: next })], [true, []]);
+        assert.equal((await tenant.entries()).length, 2100);
+    });
+
     it('decrypts messages, also for a condition', async () => {
         const tenant = await tenantWith();
         await tenant.call('POST', 'configure', { queue: 'secret', options: { encryptionEnabled: true } });
