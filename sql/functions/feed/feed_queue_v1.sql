@@ -8,6 +8,8 @@ language sql stable
 as $$
     select q.*
     from queen.queues q
-    where q.id = p_queue_id and queen.name_tenant_v1(q.name) = p_tenant::text
+    where q.id = p_queue_id
+      and q.filter_of is null
+      and queen.name_tenant_v1(q.name) = p_tenant::text
     limit 1;
 $$;
