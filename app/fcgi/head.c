@@ -20,9 +20,22 @@ static bool head_take(const char *param, const char *name, size_t name_n, struct
 
 #define HEAD_TAKE(param, name, value) head_take((param), name "=", sizeof(name), (value))
 
+/* A location that sets a confinement has it beside the client's header, which must not win. */
+static bool head_contradicts(char *const *params, const char *name, struct slice taken)
+{
+    for (; taken.p != NULL && *params != NULL; params++) {
+        struct slice other = {0};
+        if (head_take(*params, name, strlen(name), &other) && other.n > 0 &&
+            !slice_equal(other, taken))
+            return true;
+    }
+    return false;
+}
+
 const char *head_parse(char *const *params, struct request_head *head)
 {
     struct slice length = {0}, includes = {0}, balancer = {0};
+    char *const *all = params;
     *head = (struct request_head){0};
     for (; *params != NULL; params++)
         if (HEAD_TAKE(*params, "REQUEST_METHOD", &head->method) ||
@@ -46,6 +59,10 @@ const char *head_parse(char *const *params, struct request_head *head)
         return "Content-Length is not a number";
     if (head->method.n == 0 || head->target.n == 0)
         return "the request has no method or no target";
+    if (head_contradicts(all, "HTTP_X_QUEEN_SCOPE=", head->scope))
+        return "X-Queen-Scope differs from the one that nginx sets";
+    if (head_contradicts(all, "HTTP_X_QUEEN_TENANT=", head->tenant))
+        return "X-Queen-Tenant differs from the one that nginx sets";
     return NULL;
 }
 

@@ -240,6 +240,26 @@ describe('with tokens, and tenants from a header', () => {
         assert.equal(await rights(c.both, as('admin', await token({ role: 'admin', queues: ['other'] }))), 'r');
     });
 
+    it('mints a token with no more than the role, and applies grants beside it', async () => {
+        const mint = (headers) => c.both('tokens', headers, { body: '{"sub":"d1"}' });
+        const { json } = await mint(as('write-only', await token({ role: 'admin' })));
+        assert.equal(await rights(c.plain, { Authorization: `Bearer ${json.token}` }), 'w');
+        assert.equal(await rights(c.both, as('read-only', { Authorization: `Bearer ${json.token}` })), '');
+        assert.equal(await rights(c.both, as('operator', await token({ role: 'admin', grants: [{ queue: 'q', ops: ['consume'] }] }))), 'c');
+    });
+
+    it("lets no client's header replace the scope or tenant that a location sets", async (t) => {
+        const scope = (ops) => JSON.stringify({ v: 1, layers: [[{ kind: 'queue', name: '*', partition: '*', group: '*', key: '*', ops }]] });
+        const tenant = randomUUID(), bearer = await token({ role: 'admin' });
+        const api = apiOf(await c.serve(t, `server { listen 8090; location / { ${include('api')}
+            fastcgi_param HTTP_X_QUEEN_SCOPE '${scope(['produce'])}'; fastcgi_param HTTP_X_QUEEN_TENANT ${tenant}; } }`), '');
+        assert.equal(await rights(api, { ...bearer, 'X-Queen-Tenant': tenant }), 'w');
+        for (const header of [{ 'X-Queen-Scope': scope(['consume']) }, { 'X-Queen-Tenant': randomUUID() }]) {
+            const { status, text } = await api('whoami', { ...bearer, ...header });
+            assert.deepEqual([status, text.includes(Object.keys(header)[0])], [400, true], text);
+        }
+    });
+
     it('still needs a token', async () => {
         for (const headers of [as('operator'), as('operator', basic('alice'))]) {
             assert.equal(await rights(c.both, headers), '');
@@ -281,6 +301,10 @@ describe('with JWT_ACCEPT_SIGN_ON, and tenants from a claim', () => {
         assert.equal(await rights(c.both, as('operator', { Authorization: 'Bearer invalid' })), '');
         assert.equal(await rights(c.named, as('operator')), '');
         assert.equal(await rights(c.plain, basic('alice')), '');
+    });
+
+    it('does not mint for a user without a token', async () => {
+        assert.equal((await c.both('tokens', as('operator'), { body: '{"sub":"d1"}' })).json.code, 'forbidden');
     });
 
     it('gives a tenant only to an operator or a token', async () => {
