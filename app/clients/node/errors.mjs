@@ -106,6 +106,14 @@ export function isQueueMissing(error) {
 }
 
 /**
+ * Whether the token's grants do not allow the request.
+ * @param {unknown} error
+ */
+export function isOutOfScope(error) {
+    return hasStatus(error, 403) && error.answer.code === 'scope_denied';
+}
+
+/**
  * Describes a failed request in one line. fetch puts the reason into the error's cause.
  * @param {any} error
  */

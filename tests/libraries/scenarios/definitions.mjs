@@ -50,6 +50,19 @@ export function definitionScenarios(form) {
         for (const name of [names[0], queue]) assert.equal((await stored(name)).options.retryLimit, 5);
     });
 
+    it('runs a task without its definition if the grants allow only to consume', async (t) => {
+        const queue = await form.queue();
+        const missing = unique();
+        const grant = (name) => ({ kind: 'queue', name: `=${name}`, partition: '*', group: '*', key: '*', ops: ['consume'] });
+        const confine = (request) => void (request.headers['x-queen-scope'] = JSON.stringify({ v: 1, layers: [[grant(queue), grant(missing)]] }));
+        const { worker } = await startWorker(t, queue, { [missing]: {}, [queue]: { retryLimit: 9 } }, confine);
+        await worker.says(`may not define ${queue}`);
+        await worker.until(() => new RegExp(`cannot poll.*404.*\\(for ${missing}\\)`).test(worker.out), 'the missing queue is named');
+        assert.equal((await stored(queue)).options.retryLimit, undefined);
+        await context.queen.configure(missing, { profile: 'jobs' });
+        await worker.says((await add(missing, [0]))[0]);
+    });
+
     it('runs the other tasks of a request that the broker refuses', async (t) => {
         const queue = await form.queue();
         const broken = unique();

@@ -1,7 +1,8 @@
 // Sends the definitions of a worker's tasks: at its start, and when the broker asks for them.
 // The broker decides whose definition is in force.
 import { sendDefinitions } from '../client/definitions.mjs';
-import { hasStatus, requestFailure } from '../errors.mjs';
+import { readQueue } from '../client/queues.mjs';
+import { hasStatus, isOutOfScope, requestFailure } from '../errors.mjs';
 import { toJson } from '../http/json.mjs';
 
 /**
@@ -153,9 +154,27 @@ export class Definitions {
                 const half = Math.ceil(tasks.length / 2);
                 await this.#sendBatch(tasks.slice(0, half), post, sent);
                 await this.#sendBatch(tasks.slice(half), post, sent);
+            } else if (isOutOfScope(error)) {
+                await this.#doWithout(tasks[0].queue, sent);
             } else {
                 for (const { queue } of tasks) sent.problems.set(queue, requestFailure(error));
             }
+        }
+    }
+
+    /**
+     * A token that can only consume serves a queue that someone else has defined.
+     * @param {string} queue
+     * @param {Sent} sent
+     */
+    async #doWithout(queue, sent) {
+        try {
+            await readQueue(this.#broker, queue);
+            this.#broker.warn(
+                `The token may not define ${queue}, so this worker sets no options or schedules`,
+            );
+        } catch (error) {
+            sent.problems.set(queue, requestFailure(error));
         }
     }
 }

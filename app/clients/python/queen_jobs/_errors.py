@@ -87,6 +87,11 @@ def is_queue_missing(error: BaseException) -> bool:
     return isinstance(error, QueenError) and error.answer.get("code") == "no_such_queue"
 
 
+def is_out_of_scope(error: BaseException) -> bool:
+    """Whether the token's grants do not allow the request."""
+    return isinstance(error, QueenError) and error.answer.get("code") == "scope_denied"
+
+
 def error_text(error: BaseException, *, headline: bool = True) -> str:
     """Returns the text that is stored for a failure. Never raises.
 

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._client.definitions import send_definitions
-from .._errors import QueenError, log
+from .._errors import QueenError, is_out_of_scope, log
 from .._http.broker import Broker
-from .._http.encoding import to_json
+from .._http.encoding import path_of, to_json
 from .work_options import QueueWork
 
 TASKS_IN_A_REQUEST = 100  # Each request is one transaction, which locks its queues.
@@ -118,11 +118,24 @@ class Definitions:
                 half = math.ceil(len(tasks) / 2)
                 await self._send_batch(tasks[:half], post, sent)
                 await self._send_batch(tasks[half:], post, sent)
+            elif is_out_of_scope(error):
+                await self._do_without(tasks[0].queue, sent)
             else:
                 sent.problems.update(dict.fromkeys(queues, str(error)))
         else:
             self._accepted.update({task.queue: task for task in tasks})
             sent.descriptions.update(answer["queues"])
+
+    async def _do_without(self, queue: str, sent: Sent) -> None:
+        """A token that can only consume serves a queue that someone else has defined."""
+        try:
+            await self._broker.request("GET", f"{path_of('resources/queues', queue)}?limit=1")
+        except Exception as error:
+            sent.problems[queue] = str(error)
+        else:
+            log.warning(
+                "The token may not define %s, so this worker sets no options or schedules", queue
+            )
 
 
 def reasons_of(problems: dict[str, str]) -> list[str]:
