@@ -5423,7 +5423,7 @@ paths:
       summary: Mint a client token
       description: |
         The new token has the caller's tenant, and at most its roles, grants and lifetime. `{sub}` in a grant becomes `sub`.
-        It works only on the routes that grants cover: push, the pops of named queues, acks, renewals, transactions, fetches, keys and a queue's timers.
+        It works only on the routes that grants cover: push, the pops of named queues, acks, renewals, transactions, fetches, keys, a queue's timers, and what a job worker reads and reports.
 
         | Refusal | When |
         |---|---|
@@ -5487,7 +5487,7 @@ paths:
       operationId: getCaller
       summary: Show the role and tenant of the caller
       description: |
-        `confined` means that the token has a `queues` claim or grants. `seesHosts` means that it may read the routes that span tenants, and `operator` that it may also change what they control.
+        `confined` means that the token has a `queues` claim or grants, or that `X-Queen-Scope` has reached the broker. `seesHosts` means that it may read the routes that span tenants, and `operator` that it may also change what they control.
         `authenticated` means that a token was verified, or that nginx has passed on a user or a role. `subject` is that user, or else the token's `sub`.
       tags: [Status]
       x-access: any-role

@@ -47,4 +47,10 @@ static inline bool caller_may(const struct caller *caller, enum access access)
     return access == ACCESS_PUBLIC || (caller->roles & (unsigned)access) != 0;
 }
 
+/* A minter chooses its tokens' subjects, so a log must always show that a token is minted. */
+static inline struct slice caller_minted_by(const struct caller *caller)
+{
+    return caller->is_minted && caller->minter.n == 0 ? SLICE_LITERAL("-") : caller->minter;
+}
+
 #endif

@@ -75,7 +75,7 @@ static bool grant_allows(const struct grant *grant, const struct grant_need *nee
     /* A request that finds a timer by its key cannot tell the partition. Where a grant narrows the
      * keys, those say whose timer it is. */
     bool key_decides = pattern_is_all(need->partition) && !pattern_is_all(granted[GRANT_KEY]) &&
-                       need->key.match == MATCH_NAME;
+                       need->key.match != MATCH_IRRELEVANT;
     return (grant->ops & need->op) != 0 && !grant->is_template &&
            pattern_covers(granted[GRANT_NAME], need->name) &&
            (key_decides || pattern_covers(granted[GRANT_PARTITION], need->partition)) &&

@@ -110,13 +110,23 @@ static enum grant_field field_named(const struct grant_kind *kind, const char *n
     return strcmp(name, kind->name) == 0 ? GRANT_NAME : GRANT_FIELDS;
 }
 
+static const struct grant_kind *kind_of(json_object *object)
+{
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (json_object_object_get_ex(object, kinds[i].name, NULL))
+            return &kinds[i];
+    return NULL;
+}
+
+bool grant_has_kind(json_object *object)
+{
+    return kind_of(object) != NULL;
+}
+
 bool grant_read(json_object *object, struct grant_layer *layer, struct arena *arena,
                 struct err *err)
 {
-    const struct grant_kind *kind = NULL;
-    for (size_t i = 0; kind == NULL && i < sizeof kinds / sizeof *kinds; i++)
-        if (json_object_object_get_ex(object, kinds[i].name, NULL))
-            kind = &kinds[i];
+    const struct grant_kind *kind = kind_of(object);
     if (kind == NULL)
         return err_set(err, "a grant needs ops, and one of queue, kv and timers");
     struct grant *grant = grant_add(layer, 0, arena);

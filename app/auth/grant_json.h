@@ -15,6 +15,9 @@ bool grant_sub_may_have(char c);
 /* A name, or with a final * a prefix. */
 struct grant_pattern grant_pattern_of(struct slice text);
 
+/* Whether it is an object with queue, kv or timers. */
+bool grant_has_kind(json_object *object);
+
 /* Adds {"queue":"tel","partition":"{sub}","ops":["produce"]} to the layer. */
 [[nodiscard]] bool grant_read(json_object *object, struct grant_layer *layer, struct arena *arena,
                               struct err *err);

@@ -38,7 +38,7 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
         [TOKEN_MISPLACED_QUEUES] = "Invalid token claims: the queues are not at JWT_QUEUES_CLAIM",
         [TOKEN_BAD_GRANTS] = ("Invalid token claims: grants must be an array of at most 64 valid "
-                              "grants; queenctl token --grant checks one"),
+                              "grants; if that claim is not for Queen, set JWT_GRANTS_CLAIM"),
         [TOKEN_MISPLACED_GRANTS] = "Invalid token claims: the grants are not at JWT_GRANTS_CLAIM",
     };
     return texts[verdict];
@@ -217,7 +217,7 @@ static bool token_may_be_grants(json_object *value)
 {
     if (json_object_is_type(value, json_type_array))
         value = json_object_array_get_idx(value, 0);
-    return json_object_object_get_ex(value, "ops", NULL);
+    return json_object_object_get_ex(value, "ops", NULL) && grant_has_kind(value);
 }
 
 static enum token_verdict token_read_grants(const struct settings *settings, json_object *claims,

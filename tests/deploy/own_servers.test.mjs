@@ -74,6 +74,15 @@ describe('Queen with its own nginx and PostgreSQL', () => {
         assert.doesNotMatch(await queen('status'), /stale/);
     });
 
+    it('whoami tells a proxy whether the includes pass X-Queen-Scope on', async (t) => {
+        const earlier = fs.readFileSync(`${dir}/nginx/location/api.conf`, 'utf8').replace(/^fastcgi_param HTTP_X_QUEEN_SCOPE .*/m, '');
+        const old = await startSite(`location / { ${earlier} fastcgi_pass queen_workers; }`);
+        t.after(() => old.stop());
+        const headers = { 'X-Queen-Scope': '{"v":1,"layers":[[]]}' };
+        const isConfined = async (site) => JSON.parse((await send(site.url, '/api/v1/whoami', { headers })).text).confined;
+        assert.deepEqual([await isConfined(old), await isConfined(nginx)], [false, true]);
+    });
+
     it('HUP, USR1 and USR2 end no program', async () => {
         const pool = poolPid(), programs = () => ['worker', 'flusher', 'keeper'].map((kind) => [kind, instance.pids()[kind][0]]), running = programs();
         for (const name of ['SIGHUP', 'SIGUSR1', 'SIGUSR2']) {

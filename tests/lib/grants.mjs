@@ -28,6 +28,8 @@ const COVERED = [
     'POST api/v1/kv', 'GET api/v1/kv/:/*', 'PUT api/v1/kv/:/*', 'DELETE api/v1/kv/:/*',
     'POST api/v1/timers', 'GET api/v1/timers/:', 'GET api/v1/timers/:/*', 'DELETE api/v1/timers/:/*',
     'POST api/v1/fetch', 'POST api/v1/fetch/offsets', 'POST api/v1/partitions/changed',
+    'GET api/v1/resources/queues/:', 'GET api/v1/resources/queues/:/depth', 'GET api/v1/consumer-groups',
+    'GET api/v1/jobs/:/:', 'POST api/v1/jobs/:/:/progress', 'POST api/v1/workers/:',
     'GET api/v1/whoami', 'POST api/v1/tokens', 'GET health',
 ];
 

@@ -103,6 +103,12 @@ void setup_receive_options(struct dispatch *dispatch, const struct call *call)
     }
 }
 
+/* A grant for one group hides the others, and leaves no choice that could be wrong. */
+static bool answer_is_out_of_scope(const struct call *call)
+{
+    return slice_is(answer_get(call->client.answer, "code").raw, "\"scope_denied\"");
+}
+
 void setup_receive_groups(const struct call *call)
 {
     struct source *source = call->search.source;
@@ -110,7 +116,7 @@ void setup_receive_groups(const struct call *call)
     source->read_due_ms = clock_mono_ms() + SOURCE_READ_MS;
     if (call->result != CONSUMER_DONE && source->group == NULL)
         setup_fail(source, call);
-    else if (call->result != CONSUMER_DONE)
+    else if (call->result != CONSUMER_DONE && !answer_is_out_of_scope(call))
         report_note("cannot check --group for the queue %s: %s", source->name,
                     call->client.error.text);
     if (call->result != CONSUMER_DONE || stop_reached(STOP_DRAIN))

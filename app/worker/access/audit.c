@@ -26,12 +26,6 @@ static struct slice number_text(char text[NUMBER_SIZE], int64_t number)
     return (struct slice){text, (size_t)snprintf(text, NUMBER_SIZE, "%" PRId64, number)};
 }
 
-/* A minter chooses its tokens' subjects, so a line must always show that a token is minted. */
-static struct slice audit_minter(const struct caller *caller)
-{
-    return caller->is_minted && caller->minter.n == 0 ? SLICE_LITERAL("-") : caller->minter;
-}
-
 /* status is 0 before the answer. */
 static void audit_write(const struct audit *audit, const char *outcome, int status)
 {
@@ -50,7 +44,7 @@ static void audit_write(const struct audit *audit, const char *outcome, int stat
         {"request", request_head(r)->id},
         {"subject", sign_on_subject(r)},
         {"token_subject", request_head(r)->user.n > 0 ? scope_caller(r)->subject : none},
-        {"minted_by", audit_minter(scope_caller(r))},
+        {"minted_by", caller_minted_by(scope_caller(r))},
     };
     enum { COMMON = sizeof common / sizeof *common };
     struct logger_field fields[COMMON + AUDIT_MAX_FIELDS];

@@ -126,8 +126,7 @@ static void gate_decide(const struct gate *gate, struct request *r, enum access 
     } else {
         const char *challenge = verdict == TOKEN_MISSING ? "Bearer" : GATE_CHALLENGE_INVALID;
         request_add_header(r, "WWW-Authenticate", slice_of(challenge));
-        if (verdict != TOKEN_MISSING)
-            request_set_code(r, verdict == TOKEN_EXPIRED ? GATE_TOKEN_EXPIRED : "unauthorized");
+        request_set_code(r, verdict == TOKEN_EXPIRED ? GATE_TOKEN_EXPIRED : "unauthorized");
         bool signed_on = verdict == TOKEN_MISSING && sign_on_is_complete(r);
         request_refuse_in_detail(r, 401, token_verdict_text(verdict),
                                  signed_on ? GATE_SIGN_ON_IS_OFF : NULL);

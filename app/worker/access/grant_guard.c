@@ -2,7 +2,9 @@
 #include "worker/access/grant_guard.h"
 
 #include "auth/grant_json.h"
+#include "wire/input.h"
 #include "wire/json_field.h"
+#include "wire/uri.h"
 #include "worker/call/admin.h"
 
 static bool layers_add_header(const struct route_call *c, struct grant_layers *layers)
@@ -30,6 +32,14 @@ static bool body_sets_filter(struct request *r, struct slice *queue)
            json_present(where) && json_string(name, request_arena(r), queue, NULL);
 }
 
+static struct grant_layers layers_of_claim(struct slice queue, struct arena *arena)
+{
+    struct grant_layers layers = {0};
+    struct grant_layer *layer = grant_layers_add(&layers, GRANTS_FROM_QUEUES, arena);
+    grant_add(layer, GRANTS_OF_QUEUES_CLAIM, arena)->patterns[GRANT_NAME] = grant_name(queue);
+    return layers;
+}
+
 /* Setting a filter is part of consuming. The handler then runs as for a claim of that one queue. */
 static void layers_admit_filter(const struct route_call *c, struct grant_layers *layers)
 {
@@ -43,9 +53,7 @@ static void layers_admit_filter(const struct route_call *c, struct grant_layers 
                               .group = grant_name(c->names[0])};
     if (grant_objector(*layers, &need) != NULL || memchr(queue.p, '\0', queue.n) != NULL)
         return;
-    *layers = (struct grant_layers){0};
-    struct grant_layer *layer = grant_layers_add(layers, GRANTS_FROM_QUEUES, arena);
-    grant_add(layer, GRANTS_OF_QUEUES_CLAIM, arena)->patterns[GRANT_NAME] = need.name;
+    *layers = layers_of_claim(queue, arena);
 }
 
 static bool refuse_route(const struct route_call *c, struct grant_layers layers)
@@ -73,6 +81,49 @@ bool grant_guard_admit(const struct route_call *c, enum reach reach, struct gran
         return true;
     if (reach == BY_QUEUE_OR_FILTER)
         layers_admit_filter(c, layers);
-    bool obeys_claim = reach == BY_QUEUE || reach == BY_QUEUE_OR_FILTER || reach == NO_DATA;
+    bool obeys_claim = reach == BY_QUEUE || reach == BY_QUEUE_OR_FILTER ||
+                       reach == BY_QUEUE_FOR_WORKER || reach == NO_DATA;
     return (obeys_claim && grant_layers_manage(*layers)) || refuse_route(c, *layers);
+}
+
+/* The first of the query's parameters that has a value. The handler refuses an unreadable one. */
+static struct slice query_value(const char *const *names)
+{
+    const struct input *input = input_current();
+    struct slice value = {0};
+    struct err err;
+    for (; value.n == 0 && *names != NULL; names++)
+        (void)uri_param_text(input->query, *names, input->arena, &value, &err);
+    return value;
+}
+
+bool grant_guard_admit_consumer(const struct route_call *c, const char *const *group_parameters)
+{
+    struct scope *scope = scope_of(c->r);
+    if (!scope_is_confined(scope))
+        return true;
+    struct grant_layers layers = scope_layers(scope);
+    struct slice queue = c->names[0].p != NULL ? c->names[0] : query_value(QUERY_NAMES("queue"));
+    struct grant_need need = {.op = GRANT_MANAGE, .name = grant_name(queue)};
+    if (queue.n == 0 && !grant_layers_manage(layers))
+        return refuse_route(c, layers);
+    if (queue.n > 0 && grant_objector(layers, &need) != NULL) {
+        struct err err;
+        need.op = GRANT_CONSUME;
+        need.partition = grant_all();
+        if (group_parameters != NULL) {
+            struct slice group = query_value(group_parameters);
+            need.group = group.n > 0 ? grant_name(group) : grant_all();
+        }
+        int status = name_check("queue", queue, &err);
+        if (status == 0)
+            status = scope_check(scope, need, "queue", &err);
+        if (status != 0) {
+            request_answer_error(c->r, status, "%s", err.text);
+            return false;
+        }
+        layers = layers_of_claim(queue, request_arena(c->r));
+    }
+    scope_attach(c->r, scope_tenant(scope), layers, false);
+    return true;
 }

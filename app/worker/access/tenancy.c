@@ -77,10 +77,16 @@ struct uuid tenancy_tenant(const struct route_call *c)
     return uuid_read(named, &tenant) ? tenant : scope_default_tenant;
 }
 
+static bool tenancy_is_confined(const struct route_call *c)
+{
+    return c->caller->confined || request_head(c->r)->scope.n > 0;
+}
+
 bool tenancy_sees_hosts(const struct route_call *c)
 {
     struct uuid tenant = tenancy_tenant(c);
-    return !c->caller->confined && (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
+    return !tenancy_is_confined(c) &&
+           (!tenancy_is_on(c) || tenancy_is_operator(c->caller, &tenant));
 }
 
 /* The sender of this header relies on a confinement, so it is obeyed or refused. */
@@ -115,7 +121,7 @@ bool tenancy_admit(const struct route_call *c, enum reach reach)
     }
     if ((tenancy_by_claim(c) || caller->is_minted) && !tenancy_read_claim(c, &tenant))
         return false;
-    scope_attach(c->r, &tenant, layers, reach == BY_GRANT);
+    scope_attach(c->r, &tenant, layers, reach == BY_GRANT || reach == BY_QUEUE_FOR_WORKER);
     return true;
 }
 
@@ -146,7 +152,7 @@ void tenancy_handle_whoami(const struct route_call *c)
     json_tree_add_text(answer, "role", tenancy_role_name(caller));
     json_tree_add_text(answer, "tenant", on ? tenant_text : NULL);
     json_tree_add_bool(answer, "mayChooseTenant", on && caller_may(caller, chooser));
-    json_tree_add_bool(answer, "confined", caller->confined);
+    json_tree_add_bool(answer, "confined", tenancy_is_confined(c));
     json_tree_add_bool(answer, "operator",
                        tenancy_sees_hosts(c) && caller_may(caller, ACCESS_ADMIN));
     json_tree_add_bool(answer, "seesHosts", tenancy_sees_hosts(c));

@@ -12,7 +12,8 @@ enum reach {
     NO_DATA,     /* shows and changes nothing of any tenant */
     FOR_ANYONE,  /* the same, and a token's grants do not refuse it */
     BY_GRANT,    /* honours the tenant, and checks all that it touches with scope_check() */
-    BY_QUEUE_OR_FILTER, /* BY_QUEUE, but a consumer may set the filter of the group in the path */
+    BY_QUEUE_OR_FILTER,  /* BY_QUEUE, but a consumer may set the filter of the group in the path */
+    BY_QUEUE_FOR_WORKER, /* BY_QUEUE, with the scope text of BY_GRANT, which is in a worker's key */
 };
 
 /* The tenant that a request acts for, as far as its head tells. tenancy_admit() may still refuse

@@ -8,6 +8,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
+#include "worker/access/grant_guard.h"
 #include "worker/call/cursor_move.h"
 #include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
@@ -73,6 +74,8 @@ enum { OFFSET }; /* of a seek, in call.number */
 
 void groups_handle_list(const struct route_call *c)
 {
+    if (!grant_guard_admit_consumer(c, QUERY_NAMES("consumerGroup")))
+        return;
     static const char *const filters[] = {"queue", "consumerGroup"};
     struct report *report = report_new(c->w, c->r, &list_statement);
     if (report_query(report, filters, 2, 0) && report_search(report, 2, false))

@@ -5,6 +5,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/access/audit.h"
+#include "worker/access/grant_guard.h"
 #include "worker/call/cursor_move.h"
 #include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
@@ -60,6 +61,8 @@ void resources_handle_queues(const struct route_call *c)
 
 void resources_handle_queue(const struct route_call *c)
 {
+    if (!grant_guard_admit_consumer(c, NULL))
+        return;
     struct report *report = report_new(c->w, c->r, &queue_statement);
     report->not_found = queue_not_found;
     if (report_queue(report, 0, c->names[0]))
@@ -68,6 +71,8 @@ void resources_handle_queue(const struct route_call *c)
 
 void resources_handle_depth(const struct route_call *c)
 {
+    if (!grant_guard_admit_consumer(c, QUERY_NAMES("group", "consumerGroup")))
+        return;
     struct err err;
     bool releasing = false;
     if (!uri_param_bool(input_current()->query, "releasing", &releasing, &err))

@@ -120,6 +120,7 @@ static void failure_log(struct request *r, int status, struct slice reason, stru
         {"queue", queue_of(r, key.route)},
         {"reason", answer.n > 0 ? member_text(r, json_or_absent(answer), "error") : reason},
         {"subject", sign_on_subject(r)},
+        {"minted_by", caller_minted_by(scope_caller(r))},
     };
     logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);
 }

@@ -88,6 +88,11 @@ bool scope_is_confined(const struct scope *scope)
     return scope != NULL && scope->layers.count > 0;
 }
 
+struct grant_layers scope_layers(const struct scope *scope)
+{
+    return scope != NULL ? scope->layers : (struct grant_layers){0};
+}
+
 bool scope_judges_ids(const struct scope *scope)
 {
     return scope != NULL && scope->judges_ids;

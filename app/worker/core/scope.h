@@ -30,6 +30,8 @@ const struct uuid *scope_tenant(const struct scope *scope);
 /* Whether grants or a queues claim limit the request. */
 bool scope_is_confined(const struct scope *scope);
 
+struct grant_layers scope_layers(const struct scope *scope);
+
 /* Whether SQL's list of queues says less than the grants, so that ids need access/id_guard.h. */
 bool scope_judges_ids(const struct scope *scope);
 

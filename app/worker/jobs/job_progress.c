@@ -1,4 +1,5 @@
 /* POST /api/v1/jobs/:queue/:transactionId/progress. The lease finds the job and its group. */
+#include "worker/access/grant_guard.h"
 #include "worker/jobs/jobs.h"
 
 #include "fcgi/request_input.h"
@@ -67,6 +68,8 @@ static void progress_start(struct admin_call *admin)
 
 void job_handle_progress(const struct route_call *c)
 {
+    if (!grant_guard_admit_consumer(c, NULL))
+        return;
     struct job_progress *p = arena_zarray(request_arena(c->r), 1, sizeof *p);
     struct json_value lease, value;
     const struct json_field fields[] = {{"leaseId", &lease}, {"progress", &value}};

@@ -1,5 +1,6 @@
 /* GET /api/v1/jobs/:queue/:transactionId. An ack wakes nobody, so a call with wait looks again
  * after pauses that grow with its age. */
+#include "worker/access/grant_guard.h"
 #include "worker/jobs/jobs.h"
 
 #include "fcgi/request_input.h"
@@ -223,6 +224,8 @@ static bool show_read_cancelled(struct job_show *show, struct json_field field)
 
 void job_handle_get(const struct route_call *c)
 {
+    if (!grant_guard_admit_consumer(c, QUERY_NAMES("consumerGroup")))
+        return;
     struct job_show *show = arena_alloc(request_arena(c->r), sizeof *show);
     *show = (struct job_show){
         .find = {.call.pending = show_pending, .found = show_found, .missing = show_missing},
@@ -233,7 +236,8 @@ void job_handle_get(const struct route_call *c)
     const struct json_field cancelled = {"cancelledId", &unused};
     if (!job_find_init(&show->find, c, &cancelled, 1) || !show_read_cancelled(show, cancelled))
         return;
-    show->until_ms = show->began_ms + (uint64_t)show_read_timeout(&c->w->settings);
+    int64_t wait_ms = scope_limit_wait_ms(c->r, show_read_timeout(&c->w->settings));
+    show->until_ms = show->began_ms + (uint64_t)wait_ms;
     if (show->until_ms > show->began_ms && show->find.cancelled == NULL)
         outbox_wait_run(&show->find.call.outbox, &show->find.call.admin, wait_start);
     else

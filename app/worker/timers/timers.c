@@ -252,14 +252,13 @@ void timers_handle_batch(const struct route_call *c)
 
 /* Names in the path; queue becomes the stored name. True when they were refused. */
 static bool timers_refuse_path(struct request *r, enum grant_op op, struct slice *queue,
-                               const struct slice *key)
+                               struct grant_pattern key)
 {
     struct err err;
-    struct grant_need need = {
-        .op = op, .partition = grant_all(), .key = key != NULL ? grant_name(*key) : grant_all()};
+    struct grant_need need = {.op = op, .partition = grant_all(), .key = key};
     int status = scope_queue_for(scope_of(r), need, queue, &err);
-    if (status == 0 && key != NULL)
-        status = name_check("timerKey", *key, &err);
+    if (status == 0 && key.match == MATCH_NAME)
+        status = name_check("timerKey", key.text, &err);
     if (status == 0)
         return false;
     struct refusal refusal;
@@ -291,7 +290,7 @@ void timers_handle_cancel(const struct route_call *c)
     struct slice key = c->names[1];
     struct err err;
     struct slice path, query, txn = {0};
-    if (timers_refuse_path(r, GRANT_TIMERS_WRITE, &queue, &key))
+    if (timers_refuse_path(r, GRANT_TIMERS_WRITE, &queue, grant_name(key)))
         return;
     uri_split(request_head(r)->target, &path, &query);
     if (!uri_param_text(query, "txn", request_arena(r), &txn, &err)) {
@@ -432,7 +431,7 @@ void timers_handle_get(const struct route_call *c)
 {
     struct slice queue = c->names[0];
     struct slice key = c->names[1];
-    if (timers_refuse_path(c->r, GRANT_TIMERS_READ, &queue, &key))
+    if (timers_refuse_path(c->r, GRANT_TIMERS_READ, &queue, grant_name(key)))
         return;
     struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
@@ -524,16 +523,18 @@ void timers_handle_list(const struct route_call *c)
     struct slice path, query, mode = SLICE_LITERAL("list"), prefix = {0}, after = {0}, number = {0};
     struct arena *arena = request_arena(r);
     int64_t limit = TIMERS_DEFAULT_LIMIT;
-    if (timers_refuse_path(r, GRANT_TIMERS_READ, &queue, NULL))
-        return;
     uri_split(request_head(r)->target, &path, &query);
     bool ok = uri_param_text(query, "mode", arena, &mode, &err) &&
               uri_param_text(query, "prefix", arena, &prefix, &err) &&
               uri_param_text(query, "after", arena, &after, &err) &&
               uri_param_text(query, "limit", arena, &number, &err);
+    bool counts = ok && slice_is(mode, "count");
+    if (timers_refuse_path(r, GRANT_TIMERS_READ, &queue,
+                           counts && prefix.n > 0 ? grant_prefix(prefix) : grant_all()))
+        return;
     if (!ok) {
         timers_refuse(r, "timers_bad_op", err.text);
-    } else if (slice_is(mode, "count")) {
+    } else if (counts) {
         if (after.p != NULL || number.p != NULL)
             timers_refuse(r, "timers_count_page_parameters", "a count takes no after and no limit");
         else if (prefix.n > 0 && name_check("prefix", prefix, &err) == 400)

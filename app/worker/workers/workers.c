@@ -134,7 +134,9 @@ static int beat_read_queues(struct beat *b, struct json_value list, struct err *
             return 400;
         if (b->groups[i].n == 0)
             b->groups[i] = SLICE_LITERAL(QUEUE_MODE_GROUP);
-        status = scope_queue(scope_of(b->call.r), "queue", &b->queues[i], err);
+        struct grant_need need = {
+            .op = GRANT_CONSUME, .partition = grant_all(), .group = grant_name(b->groups[i])};
+        status = scope_queue_for(scope_of(b->call.r), need, &b->queues[i], err);
         if (status == 0)
             status = name_check("consumerGroup", b->groups[i], err);
     }

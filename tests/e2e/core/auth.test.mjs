@@ -90,7 +90,7 @@ test('each role reaches exactly its routes, with every method and spelling', asy
                 const [status, error] = role === 'no token' ? [401, 'Authentication required'] : [403, 'Insufficient permissions'];
                 assert.equal(answer.status, status, label);
                 const detail = `needs the role ${ALLOWED[route?.level ?? 'READ_WRITE'].slice().reverse().join(' or ')}`;
-                if (method !== 'HEAD') assert.deepEqual(answer.json, status === 401 ? { error } : { error, detail });
+                if (method !== 'HEAD') assert.deepEqual(answer.json, status === 401 ? { error, code: 'unauthorized' } : { error, detail });
             } else if (route) assert.ok(![401, 403, 405].includes(answer.status), label);
             else assert.ok([404, 405].includes(answer.status), label);
         }));

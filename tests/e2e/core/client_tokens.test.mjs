@@ -99,6 +99,8 @@ describe('client tokens', () => {
         await device.ok('PUT', `${V1}/kv/${ns}/k`, { value: 1, forever: true });
         await device.ok('DELETE', `${V1}/kv/${ns}/k`);
         await until(() => new RegExp(`kv.delete.*d1.*minted_by\\W+backend.*${ns}`).test(c.instance.log('worker')), 'the line is logged');
+        await device.send('GET', `${V1}/resources/kv/namespaces`);
+        await until(() => /request failed.*subject\W+d1.*minted_by/.test(c.instance.log('worker')), 'the refusal is logged');
     });
 
     it('names the field of a bad request', async () => {

@@ -150,6 +150,8 @@ describe('grants', () => {
         for (const op of [{ op: 'get', key: 'w' }, { op: 'check', key: 'w', expect: 1 }, { op: 'getMany', keys: ['a/1', 'b'] },
             { op: 'getPrefix', prefix: 'a' }, put(ns, 'a/1'), put(unique(), 'w'), { op: 'delete', key: 'a/1' }]) assertDenied(await send(op));
         assertDenied(await who.send('GET', `${V1}/kv/${ns}/w`));
+        const twice = await c.queen.post(`${V1}/kv`, `[{"op":"get","ns":"${ns}","key":"a/1","key":"w"}]`, { headers: { authorization: who.token } });
+        assert.ok([400, 403].includes(twice.status), twice.text);
         assertDenied(await c.queen.post(`${V1}/kv`, `[{"op":"\\u0067et","ns":"${ns}","key":"w"}]`, { headers: { authorization: who.token } }));
     });
 
@@ -159,9 +161,11 @@ describe('grants', () => {
         assert.equal((await schedule('a/1', 'a')).status, 200);
         for (const names of [['b/1', 'a'], ['a/1', 'b'], ['a/1']]) assertDenied(await schedule(...names));
         assertDenied(await who.send('GET', `${V1}/timers/${queue}`), /all keys/);
+        assert.equal((await who.ok('GET', `${V1}/timers/${queue}?mode=count&prefix=a/`)).count, 1);
+        for (const query of ['mode=count&prefix=a', 'prefix=a/']) assertDenied(await who.send('GET', `${V1}/timers/${queue}?${query}`));
         assertDenied(await who.push({ queue, partition: 'a' }));
         const anyKey = await granted({ timers: queue, partition: 'b', ops: ['read', 'write'] });
-        assertDenied(await anyKey.send('GET', `${V1}/timers/${queue}`));
+        for (const query of ['', '?mode=count&prefix=a/']) assertDenied(await anyKey.send('GET', `${V1}/timers/${queue}${query}`));
         for (const method of ['GET', 'DELETE']) {
             assertDenied(await who.send(method, `${V1}/timers/${queue}/b/1`));
             assertDenied(await anyKey.send(method, `${V1}/timers/${queue}/a/1`));
@@ -204,6 +208,40 @@ describe('grants', () => {
         assertError(await (await withClaims(c, { app: { grants: EVERYTHING } })).push({ queue: 'q' }), 401, /JWT_GRANTS_CLAIM/);
         await assert.rejects(minted('--role', 'admin', '--grant', 'queue=q'), /ops.*produce/);
         await assert.rejects(minted('--role', 'admin', '--grant', 'queue=q,queue=r,ops=produce'), /twice/);
+    });
+
+    it('names the setting that a provider with its own claim `grants` needs', async () => {
+        for (const grants of [['authorization_code'], 'read write', null, [{ resource: 'files', ops: ['read'] }]])
+            assertError(await (await withClaims(c, { grants })).push({ queue: 'q' }), 401, /JWT_GRANTS_CLAIM/);
+        const nested = await withClaims(c, { app: { grants: [{ resource: 'files', ops: ['read'] }] } });
+        assert.equal((await nested.push({ queue: unique() })).status, 201);
+    });
+
+    it('refuses the feed and a dry run, which a queues claim allows for its own queues', async () => {
+        const [queue, other] = [unique(), unique()];
+        await admin.push({ queue }, { queue: other });
+        const dryRun = (who, name) => who.send('POST', `${V1}/configure`, { queue: name, options: { retentionBytes: 1 }, dryRun: true });
+        const feed = (who) => who.send('POST', `${V1}/feed`, { from: 'earliest', queues: [queue, other] });
+        const consumer = await granted({ queue, ops: ['produce', 'consume'] });
+        for (const answer of [await dryRun(consumer, queue), await feed(consumer)]) assertDenied(answer, /route/);
+        const owner = await withClaims(c, { queues: [queue], grants: [{ queue: other, ops: ['consume'] }] });
+        assert.equal((await dryRun(owner, queue)).status, 200);
+        assertDenied(await dryRun(owner, other));
+        for (const action of ['cancel', 'move', 'run']) assertDenied(await owner.send('POST', `${V1}/jobs/${other}/j/${action}`, {}));
+        await until(async () => (await feed(admin)).json.entries.length === 2, 'the feed has both messages');
+        assert.deepEqual((await feed(owner)).json.entries.map((entry) => entry.queue), [queue]);
+    });
+
+    it("does not let a delayed push replace another partition's", async () => {
+        const queue = unique(), item = { queue, transactionId: 'same', delaySeconds: 3600 };
+        for (const [partition, status] of [['a', 'queued'], ['b', 'failed']])
+            assert.equal((await (await granted({ queue, partition, ops: ['produce'] })).push({ ...item, partition })).json[0].status, status);
+        assert.deepEqual((await admin.ok('GET', `${V1}/timers/${queue}`)).rows.map((row) => row.partition), ['a']);
+    });
+
+    it('tells whoami that X-Queen-Scope confines the request', async () => {
+        const { confined, operator, seesHosts } = await (await withClaims(c, {}, scopeHeader([]))).ok('GET', `${V1}/whoami`);
+        assert.deepEqual([confined, operator, seesHosts], [true, false, false]);
     });
 
     it('obeys every layer of X-Queen-Scope, and the token too', async () => {
