@@ -8,7 +8,8 @@
 --             p_kinds    for retention_history. With completed_retention, only consumed ones go.
 -- Returns:    segments deleted
 -- Tables:     queues, log_segments (read), log_consumers (update), retention_history (insert),
---             those of log_cursors_v1, group_loss_add_v1 and log_segments_delete_v1
+--             those of log_retention_end_v1, groups_unfinished_v1, group_loss_add_v1 and
+--             log_segments_delete_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE and log_consumers FOR UPDATE, both SKIP LOCKED,
 --             so the caller may hold others; those of group_loss_add_v1
 create or replace function queen.log_retention_plain_v1(
@@ -42,7 +43,7 @@ begin
         where given.id = any (v_locked)
           and not starts_with(queen.partition_label_v1(part.name), 'Default')
     ), plain_queues as materialized (
-        select queue.id, queue.retention_keep_last
+        select queue.id
         from queen.queues queue
         where queue.id = any (array(select (named.stored).queue_id from named))
           and not queen.queue_has_jobs_v1(queue)
@@ -51,31 +52,17 @@ begin
         select named.stored, named.kind, front.end_offset
         from named
         join plain_queues on plain_queues.id = (named.stored).queue_id
+        cross join lateral queen.log_retention_end_v1(
+            named.id,
+            case when named.kind <> 'completed_retention' then named.before end,
+            case when named.kind = 'completed_retention' then named.before end,
+            c_most_segments) as allowed (end_offset)
         cross join lateral (
-            select case
-                when named.kind = 'completed_retention'
-                    then (
-                        select coalesce(min(reader.committed), -1)
-                        from queen.log_cursors_v1(named.stored) as reader
-                    )
-                else named.upto
-            end as upto
-            offset 0
-        ) as bound
-        cross join lateral (
-            select max(segment.end_offset) as end_offset, sum(segment.bytes) as bytes
-            from (
-                select stored.end_offset, stored.created_at, length(stored.blob) as bytes
-                from queen.log_segments stored
-                where stored.partition_id = named.id
-                order by stored.base_offset
-                limit c_most_segments
-            ) as segment
-            where segment.created_at < named.before
-              and (segment.end_offset > bound.upto) is not true
-              and queen.log_spared_until_v1(
-                  segment.end_offset, (named.stored).last_offset,
-                  plain_queues.retention_keep_last) is null
+            select max(segment.end_offset) as end_offset, sum(length(segment.blob)) as bytes
+            from queen.log_segments segment
+            where segment.partition_id = named.id
+              and segment.base_offset <= least(allowed.end_offset, named.upto)
+              and allowed.end_offset is not null
         ) as front
         where front.bytes <= c_most_bytes
     ), plain as materialized (
@@ -101,7 +88,7 @@ begin
                   and consumer.ctid = seen.place
                   and consumer.batch_end is null
                   and consumer.batch_retry_count = 0
-                  and (consumer.released_at > clock_timestamp()) is not true
+                  and (consumer.released_at > now()) is not true
                 for update of consumer skip locked
             ) as held on true
         ) as readers
@@ -115,31 +102,15 @@ begin
         return 0;
     end if;
 
-    -- 2. Count the losses as groups_unfinished_v1 does. Update the cursors for the reason of
-    --    log_retention_cursors_v1.
+    -- 2. Count the losses, and update the cursors for the reason of log_retention_cursors_v1.
     perform queen.group_loss_add_v1(
-        part.queue_id, reader.group_id, sum(lost.messages)::bigint, min(head.created_at))
+        part.queue_id, loser.id, sum(loser.messages)::bigint, min(head.created_at))
     from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
     cross join lateral queen.log_partition_v1(cut.id) as part
-    cross join lateral (
-        select known.group_id, known.consumer_group, known.committed
-        from queen.log_cursors_v1(row(part.*)) as known
-        union all
-        select 0, null, cleared.upto
-        from queen.log_cleared_v1(part.queue_id, part.id) as cleared
-        where not exists (select from queen.present_cursors_v1(row(part.*)))
-    ) as reader
-    left join lateral queen.group_metadata_v1(part.queue_id, reader.consumer_group) as subscription
-        on true
-    cross join lateral (
-        select least(
-            cut.end_offset - greatest(reader.committed, part.log_start - 1),
-            case when subscription.conflation then (cut.end_offset = part.last_offset)::int end)
-    ) as lost (messages)
-    cross join lateral queen.log_head_v1(
-        cut.id, greatest(reader.committed + 1, part.log_start)) as head
-    where cut.kind <> 'completed_retention' and lost.messages > 0
-    group by part.queue_id, reader.group_id;
+    cross join lateral queen.groups_unfinished_v1(row(part.*), cut.end_offset) as loser
+    cross join lateral queen.log_head_v1(cut.id, loser.committed + 1) as head
+    where cut.kind <> 'completed_retention'
+    group by part.queue_id, loser.id;
     update queen.log_consumers consumer
     set shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.ctid = any (v_cursors);
