@@ -555,7 +555,7 @@ void pg_lane_free(struct pg_lane *lane)
 
 bool pg_lane_has_idle(const struct pg_lane *lane)
 {
-    return !lane->closing && lane_free_count(lane) > lane_ready(lane);
+    return !lane->closing && lane_free_count(lane) > lane_ready(lane) + lane->gated_count;
 }
 
 bool pg_lane_keeps_up(const struct pg_lane *lane, enum pg_line line, size_t more)

@@ -20,6 +20,7 @@ struct admission {
     struct shedding *shedding;
     struct entrance entrances[WORK_KINDS][2];
     uint64_t large_fetch_ms; /* when the last one started */
+    uint64_t large_page_ms;  /* when the last one ended */
     void (*dispatch)(struct request *r);
 };
 
@@ -100,6 +101,15 @@ static bool large_fetch_may_start(const struct worker *w)
             loop_now_ms(w->loop) >= a->large_fetch_ms + a->lines.period_ms);
 }
 
+/* One runs at a time, and the reports that wait get a period after each. */
+static bool large_page_may_start(struct worker *w)
+{
+    const struct admission *a = w->admission;
+    return a->entrances[WORK_LARGE_PAGE][0].running.units == 0 && answer_room_for_page(w) &&
+           (a->entrances[WORK_REPORT][0].waiting == 0 ||
+            loop_now_ms(w->loop) >= a->large_page_ms + a->lines.period_ms);
+}
+
 static bool ticket_may_start(const struct ticket *t)
 {
     struct running *running = &t->entrance->running;
@@ -108,6 +118,8 @@ static bool ticket_may_start(const struct ticket *t)
     enum work_pace pace = work_rules(t->work)->pace;
     if (t->work == WORK_LARGE_FETCH && !large_fetch_may_start(t->w))
         return false;
+    if (t->work == WORK_LARGE_PAGE)
+        return large_page_may_start(t->w);
     /* An outage is no overload: pushes go to the spool, and the rest waits in its lane. */
     if (pg_lane_in_outage(lane))
         return true;
@@ -399,6 +411,8 @@ bool admission_is_waiting(const struct request *r)
 void admission_rest(struct request *r)
 {
     struct ticket *t = ticket_of(r);
+    if (t->work == WORK_LARGE_PAGE)
+        t->w->admission->large_page_ms = loop_now_ms(t->w->loop);
     runner_finished(&t->runner, loop_now_ms(t->w->loop));
     lines_stir(&t->w->admission->lines);
 }

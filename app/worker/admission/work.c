@@ -28,6 +28,8 @@ static const struct {
                       .answers = ANSWERS_ITEMS}},
     [WORK_REPORT] = {LANE(report),
                      {CLASS_REPORTING, PACE_SLOW, .reads = true, .answers = ANSWERS_PAGES}},
+    [WORK_LARGE_PAGE] = {LANE(report),
+                         {CLASS_REPORTING, PACE_SLOW, .patient = true, .reads = true}},
     [WORK_BULK] = {LANE(report),
                    {CLASS_REPORTING, PACE_SLOW, .patient = true, .answers = ANSWERS_ITEMS}},
     [WORK_WATCH] = {LANE(admin), {CLASS_REPORTING, .pace = PACE_FREE}},

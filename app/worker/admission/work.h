@@ -18,11 +18,12 @@ enum work {
     WORK_FETCH,
     WORK_LARGE_FETCH, /* no route: a fetch whose answer turned out to be large */
 
-    WORK_CONTROL, /* one row: a queue's options, a switch, a message */
-    WORK_GLANCE,  /* the state of one queue, which is quick to read unless the queue is large */
-    WORK_REPORT,  /* listings and figures */
-    WORK_BULK,    /* changes of many rows: delete, clear, purge, seek, replay */
-    WORK_WATCH,   /* health and metrics */
+    WORK_CONTROL,    /* one row: a queue's options, a switch, a message */
+    WORK_GLANCE,     /* the state of one queue, which is quick to read unless the queue is large */
+    WORK_REPORT,     /* listings and figures */
+    WORK_LARGE_PAGE, /* no route: a listing whose page turned out to be large */
+    WORK_BULK,       /* changes of many rows: delete, clear, purge, seek, replay */
+    WORK_WATCH,      /* health and metrics */
     WORK_KINDS,
 };
 

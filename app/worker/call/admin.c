@@ -6,6 +6,7 @@
 #include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/answer_room.h"
 
 void admin_call_init(struct admin_call *call, struct worker *w, struct request *r,
                      const struct pg_statement *statement,
@@ -189,4 +190,26 @@ void admin_call_step(struct admin_call *call)
     call->midway = true;
     call->pg.job.deadline_ms = worker_deadline_ms(call->w);
     admin_call_next(call, call->pg.job.statement, call->pg.job.build, call->render);
+}
+
+int64_t admin_call_page_bytes(const struct admin_call *call)
+{
+    return call->is_large ? INT64_MAX : ANSWER_LARGE_BYTES;
+}
+
+static void admin_call_run_large(struct request *r)
+{
+    struct admin_call *call = request_state(r);
+    call->is_large = true;
+    admin_call_init(call, call->w, r, call->pg.job.statement, call->pg.job.build);
+    admin_call_start(call);
+}
+
+bool admin_call_page_waits(struct admin_call *call, const PGresult *r, int column)
+{
+    if (PQntuples(r) == 0 || !pg_get_bool(r, 0, column))
+        return false;
+    request_set_state(call->r, call);
+    admission_change(call->r, WORK_LARGE_PAGE, admin_call_run_large);
+    return true;
 }

@@ -21,6 +21,7 @@ struct admin_call {
     /* Answers a failure in the route's own shape; NULL = the common one. */
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
     bool midway;         /* an earlier step has made a part of the change */
+    bool is_large;       /* see admin_call_page_waits() */
     bool with_counts;    /* see cursor_move.h */
     struct audit *audit; /* the call's record (audit.h), or NULL */
 };
@@ -66,5 +67,12 @@ void admin_call_next(struct admin_call *call, const struct pg_statement *stateme
 
 /* From render(): runs the statement again, with a new deadline, for the next part of a change. */
 void admin_call_step(struct admin_call *call);
+
+/* Large pages of a listing wait in a line of their own, so that small ones pass them. The statement
+ * withholds its payloads if they exceed admin_call_page_bytes(), and says so in a column. */
+int64_t admin_call_page_bytes(const struct admin_call *call);
+
+/* From render(), with that column. True: return 0, because the statement will run again. */
+[[nodiscard]] bool admin_call_page_waits(struct admin_call *call, const PGresult *r, int column);
 
 #endif

@@ -44,9 +44,11 @@ void dlq_audit_filters(struct admin_call *call, const char *action)
 
 PG_STATEMENT(list_statement, "dlq_list",
              "select id, transaction_id, partition_id, queue, partition, consumer_group, error,"
-             " retry_count, payload, failed_at, \"offset\", " DLQ_EXPIRED_SQL
+             " retry_count, case when sum(length(payload)) over () <= $10 then payload end,"
+             " failed_at, \"offset\", " DLQ_EXPIRED_SQL
+             ", (sum(length(payload)) over () > $10) is true"
              " from queen.dlq_list_v2(" DLQ_FILTER_SQL ", $8, $9, " DLQ_CAUSE_SQL ") as l",
-             DLQ_FILTER_TYPES, PG_INT4, PG_INT4);
+             DLQ_FILTER_TYPES, PG_INT4, PG_INT4, PG_INT8);
 
 PG_STATEMENT(count_statement, "dlq_count",
              "select queen.dlq_count_v1(" DLQ_FILTER_SQL ", " DLQ_CAUSE_SQL ")", DLQ_FILTER_TYPES);
@@ -71,6 +73,7 @@ enum {
     DLQ_FAILED,
     DLQ_OFFSET,
     DLQ_EXPIRED,
+    DLQ_WITHHELD,
 };
 
 static void dlq_build(struct pg_job *job, struct pg_params *params)
@@ -79,6 +82,7 @@ static void dlq_build(struct pg_job *job, struct pg_params *params)
     dlq_bind_filters(call, params);
     pg_param_int4(params, (int32_t)call->number[0]);
     pg_param_int4(params, (int32_t)call->number[1]);
+    pg_param_int8(params, admin_call_page_bytes(call));
 }
 
 static void dlq_write_payload(struct worker *w, struct buf *body, const struct frame *frame)
@@ -123,6 +127,8 @@ static void dlq_write_row(struct worker *w, struct buf *body, const PGresult *r,
 
 static int dlq_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
+    if (admin_call_page_waits(call, r, DLQ_WITHHELD))
+        return 0;
     BUF_PUT_LITERAL(body, "{\"messages\":[");
     for (int row = 0; row < PQntuples(r); row++) {
         if (row > 0)

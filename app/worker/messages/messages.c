@@ -23,12 +23,15 @@ PG_STATEMENT(
     list_statement, "messages_list",
     "select m.queue_mode, m.bus_groups, l.partition_id, l.partition, l.queue, l.namespace,"
     " l.task, l.priority, l.base_offset, l.\"offset\", l.created_at, l.status, l.consumed_by,"
-    " l.total_groups, l.lease_expires_at, l.blob, l.facts"
+    " l.total_groups, l.lease_expires_at,"
+    " case when sum(queen.log_segment_size_v1(l.blob)) over () <= $11 then l.blob end, l.facts,"
+    " (sum(queen.log_segment_size_v1(l.blob)) over () > $11) is true"
     " from queen.messages_mode_v1($1, $3, $4) as m"
     " left join queen.messages_list_v1($1, $2, $3, $4, $5,"
     " queen.time_parameter_v1('from', $6), queen.time_parameter_v1('to', $7), $8, $9, $10)"
     " with ordinality as l on true order by l.ordinality",
-    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT8);
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT8,
+    PG_INT8);
 
 enum {
     LIST_QUEUE_MODE,
@@ -48,6 +51,7 @@ enum {
     LIST_LEASE,
     LIST_BLOB,
     LIST_FACTS,
+    LIST_WITHHELD,
 };
 
 enum { FILTERS = 7 };
@@ -169,6 +173,7 @@ static void list_build(struct pg_job *job, struct pg_params *params)
         pg_param_int8(params, list->to_offset);
     else
         pg_param_null(params);
+    pg_param_int8(params, admin_call_page_bytes(call));
 }
 
 /* Opens the segment that a row brings: where each frame begins, as struct segment_iter. */
@@ -229,6 +234,8 @@ static void list_write_row(struct worker *w, const PGresult *r, int row, const s
 
 static int list_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
+    if (admin_call_page_waits(call, r, LIST_WITHHELD))
+        return 0;
     struct buf places = {0};
     struct uuid open = {{0}};
     int64_t open_base = -1;

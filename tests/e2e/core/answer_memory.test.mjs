@@ -60,3 +60,32 @@ describe('answers with payloads', () => {
         });
     }
 });
+
+describe('large pages', () => {
+    const IDS = ['a', 'b', 'c'], PAGES = 8;
+    before(async () => {
+        for (const transactionId of IDS) {
+            await c.queen.pushItems([{ queue: 'pages', transactionId, payload }]);
+            await (await c.queen.take('pages', [transactionId], { consumerGroup: 'g', subscriptionMode: 'all' })).ack([[transactionId, 'dlq']]);
+        }
+    });
+
+    for (const route of ['messages', 'dlq']) {
+        it(`let a small one pass: ${route}`, async () => {
+            const { worker } = c.instance.pids(), sizes = [];
+            const list = async (limit) => sizes.push((await c.queen.get(`/api/v1/${route}?queue=pages&limit=${limit}`)).json.messages.filter(({ data }) => data === payload).length);
+            signal(worker, 'SIGSTOP');
+            const sent = times(PAGES, () => list(IDS.length));
+            try {
+                await quiet(c.instance);
+                sent.push(list(1));
+                await quiet(c.instance);
+            } finally {
+                signal(worker, 'SIGCONT');
+            }
+            await Promise.all(sent);
+            assert.deepEqual(sizes.toSorted(), [1, ...times(PAGES, () => IDS.length)]);
+            assert.ok(sizes.indexOf(1) < PAGES / 2, `the pages came in the order ${sizes}`);
+        });
+    }
+});

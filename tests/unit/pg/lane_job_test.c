@@ -343,6 +343,30 @@ static void plan_changed(void **)
     pg_lane_free(lane);
 }
 
+static bool gate_is_open(void *is_open)
+{
+    return *(const bool *)is_open;
+}
+
+static void closed_gate(void **)
+{
+    bool is_open = false;
+    struct probe gated = probe_of(&one), free_job = probe_of(&one);
+    gated.job.gate = (struct pg_gate){gate_is_open, &is_open};
+    lane = lane_make(1, LONG_MS);
+    submit(&gated);
+    submit(&free_job);
+    run_jobs(1);
+    assert_int_equal(free_job.dones, 1);
+    assert_int_equal(gated.builds, 0);
+    assert_int_equal(pg_lane_queued(lane), 1);
+    assert_false(pg_lane_has_idle(lane)); /* or admission would let more and more in */
+    is_open = true;
+    run_jobs(1);
+    assert_int_equal(gated.status, PG_DONE);
+    pg_lane_free(lane);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +375,7 @@ int main(void)
         cmocka_unit_test(freeing),          cmocka_unit_test(idle_owner),
         cmocka_unit_test(notifications),    cmocka_unit_test(thousands),
         cmocka_unit_test(large_parameters), cmocka_unit_test(plan_changed),
+        cmocka_unit_test(closed_gate),
     };
     return cmocka_run_group_tests_name("lane jobs", tests, setup, teardown);
 }
