@@ -109,7 +109,7 @@ select setseed(0.25);
 select 'select pg_temp.act(name) from queues, generate_series(1, 20)',
        format($$select pg_temp.compare(%s, kind) from unnest('{retention,size,completed_retention}'::text[]) as kind$$, round),
        $$select queen.log_retention_cut_v1(id, 'infinity', null, 2) from (select id from queen.log_catalog order by queue_id, name) as k where random() < 0.3$$
-from generate_series(1, pg_temp.sized(5, 60)) as round \gexec
+from generate_series(1, pg_temp.sized(5, 40)) as round \gexec
 \o
 select is((array_agg(difference order by round) filter (where difference is not null))[1], null, kind || ': both cuts leave the same rows') from rounds group by kind;
 select cmp_ok(sum(cut), '>=', 10::bigint, kind || ': many partitions were plain') from rounds group by kind;

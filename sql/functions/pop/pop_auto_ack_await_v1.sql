@@ -6,7 +6,9 @@
 -- Returns:    whether it has locked a cursor
 -- Algorithm:  a claim with autoAck leaves its partition free, so the next one can be served as soon
 --             as that commits. The lock's queue makes workers and hosts take turns.
--- Tables:     those of log_pop_pending_v2 (read)
+--             A cursor that has not moved for a second is held for another reason, or by a frozen
+--             process. Waiting for it would take the connections from all other pops.
+-- Tables:     log_consumers, those of log_pop_pending_v2 (read)
 -- Locks:      one row of log_consumers FOR UPDATE, waiting at most 0.1 s. The caller must have
 --             claimed nothing.
 create or replace function queen.pop_auto_ack_await_v1(
@@ -31,7 +33,10 @@ begin
     cross join lateral queen.log_pop_pending_v2(
         array[p_queue_ids[wanted.target]], p_partitions[wanted.target], p_groups[wanted.target],
         c_now, p_want => 1) as pending
-    where pending.claimable_at < c_now and pending.sure > 0
+    cross join lateral queen.log_cursor_v1(pending.partition_id, p_groups[wanted.target]) as moving
+    where pending.claimable_at < c_now
+      and pending.sure > 0
+      and moving.released_at > c_now - interval '1 second'
     limit 1;
     if not found then
         return false;
