@@ -244,7 +244,7 @@ static int list_render(struct admin_call *call, const PGresult *r, struct buf *b
     for (int row = 0; row < PQntuples(r) && !pg_is_null(r, row, LIST_PARTITION_ID); row++) {
         struct uuid id = pg_get_uuid(r, row, LIST_PARTITION_ID);
         int64_t base = pg_get_int8(r, row, LIST_BASE);
-        if (!pg_is_null(r, row, LIST_BLOB))
+        if (!pg_is_null(r, row, LIST_BLOB) && body->n < MESSAGES_MAX_BYTES)
             list_open(call->w, r, row, &places);
         else if (!uuid_equal(&id, &open) || base != open_base)
             buf_clear(&places); /* one that the page has no room for */

@@ -53,6 +53,7 @@ describe('answers with payloads', () => {
         'dead letters': () => c.queen.dlq({ queue: 'big' }),
         'one message': () => c.queen.get(`/api/v1/messages/${partitionId}/m`),
         'one job': () => c.queen.get('/api/v1/jobs/jobs/m'),
+        'the feed': () => c.queen.post('/api/v1/feed', { queues: ['big'], from: 'earliest' }),
         'fetches': () => c.queen.post('/api/v1/fetch', { entries: [{ queue: 'big', offset: 0 }] }),
     })) {
         it(`wait for room: ${name}`, async () => {
