@@ -8,7 +8,7 @@
 --             p_kinds    for retention_history. With completed_retention, only consumed ones go.
 -- Returns:    segments deleted
 -- Tables:     queues, log_segments (read), log_consumers (update), retention_history (insert),
---             those of log_retention_end_v1, groups_unfinished_v1, group_loss_add_v1 and
+--             those of log_retention_end_v1, log_cursors_v1, group_loss_add_v1 and
 --             log_segments_delete_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE and log_consumers FOR UPDATE, both SKIP LOCKED,
 --             so the caller may hold others; those of group_loss_add_v1
@@ -102,15 +102,31 @@ begin
         return 0;
     end if;
 
-    -- 2. Count the losses, and update the cursors for the reason of log_retention_cursors_v1.
+    -- 2. Count the losses as groups_unfinished_v1 does, whose calls would cost a fifth of a step.
+    --    Update the cursors for the reason of log_retention_cursors_v1.
     perform queen.group_loss_add_v1(
-        part.queue_id, loser.id, sum(loser.messages)::bigint, min(head.created_at))
+        part.queue_id, reader.group_id, sum(lost.messages)::bigint, min(head.created_at))
     from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
     cross join lateral queen.log_partition_v1(cut.id) as part
-    cross join lateral queen.groups_unfinished_v1(row(part.*), cut.end_offset) as loser
-    cross join lateral queen.log_head_v1(cut.id, loser.committed + 1) as head
-    where cut.kind <> 'completed_retention'
-    group by part.queue_id, loser.id;
+    cross join lateral (
+        select known.group_id, known.consumer_group, known.committed
+        from queen.log_cursors_v1(row(part.*)) as known
+        union all
+        select 0, null, cleared.upto
+        from queen.log_cleared_v1(part.queue_id, part.id) as cleared
+        where not exists (select from queen.present_cursors_v1(row(part.*)))
+    ) as reader
+    left join lateral queen.group_metadata_v1(part.queue_id, reader.consumer_group) as subscription
+        on true
+    cross join lateral (
+        select least(
+            cut.end_offset - greatest(reader.committed, part.log_start - 1),
+            case when subscription.conflation then (cut.end_offset = part.last_offset)::int end)
+    ) as lost (messages)
+    cross join lateral queen.log_head_v1(
+        cut.id, greatest(reader.committed + 1, part.log_start)) as head
+    where cut.kind <> 'completed_retention' and lost.messages > 0
+    group by part.queue_id, reader.group_id;
     update queen.log_consumers consumer
     set shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.ctid = any (v_cursors);
