@@ -8,8 +8,7 @@
 --             p_kinds    for retention_history. With completed_retention, only consumed ones go.
 -- Returns:    segments deleted
 -- Tables:     queues, log_segments (read), log_consumers (update), retention_history (insert),
---             those of log_retention_end_v1, log_cursors_v1, group_loss_add_v1 and
---             log_segments_delete_v1
+--             those of log_cursors_v1, group_loss_add_v1 and log_segments_delete_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE and log_consumers FOR UPDATE, both SKIP LOCKED,
 --             so the caller may hold others; those of group_loss_add_v1
 create or replace function queen.log_retention_plain_v1(
@@ -43,7 +42,7 @@ begin
         where given.id = any (v_locked)
           and not starts_with(queen.partition_label_v1(part.name), 'Default')
     ), plain_queues as materialized (
-        select queue.id
+        select queue.id, queue.retention_keep_last
         from queen.queues queue
         where queue.id = any (array(select (named.stored).queue_id from named))
           and not queen.queue_has_jobs_v1(queue)
@@ -52,17 +51,31 @@ begin
         select named.stored, named.kind, front.end_offset
         from named
         join plain_queues on plain_queues.id = (named.stored).queue_id
-        cross join lateral queen.log_retention_end_v1(
-            named.id,
-            case when named.kind <> 'completed_retention' then named.before end,
-            case when named.kind = 'completed_retention' then named.before end,
-            c_most_segments) as allowed (end_offset)
         cross join lateral (
-            select max(segment.end_offset) as end_offset, sum(length(segment.blob)) as bytes
-            from queen.log_segments segment
-            where segment.partition_id = named.id
-              and segment.base_offset <= least(allowed.end_offset, named.upto)
-              and allowed.end_offset is not null
+            select case
+                when named.kind = 'completed_retention'
+                    then (
+                        select coalesce(min(reader.committed), -1)
+                        from queen.log_cursors_v1(named.stored) as reader
+                    )
+                else named.upto
+            end as upto
+            offset 0
+        ) as bound
+        cross join lateral (
+            select max(segment.end_offset) as end_offset, sum(segment.bytes) as bytes
+            from (
+                select stored.end_offset, stored.created_at, length(stored.blob) as bytes
+                from queen.log_segments stored
+                where stored.partition_id = named.id
+                order by stored.base_offset
+                limit c_most_segments
+            ) as segment
+            where segment.created_at < named.before
+              and (segment.end_offset > bound.upto) is not true
+              and queen.log_spared_until_v1(
+                  segment.end_offset, (named.stored).last_offset,
+                  plain_queues.retention_keep_last) is null
         ) as front
         where front.bytes <= c_most_bytes
     ), plain as materialized (
@@ -102,8 +115,8 @@ begin
         return 0;
     end if;
 
-    -- 2. Count the losses as groups_unfinished_v1 does, whose calls would cost a fifth of a step.
-    --    Update the cursors for the reason of log_retention_cursors_v1.
+    -- 2. Count the losses as groups_unfinished_v1 does. Update the cursors for the reason of
+    --    log_retention_cursors_v1.
     perform queen.group_loss_add_v1(
         part.queue_id, reader.group_id, sum(lost.messages)::bigint, min(head.created_at))
     from unnest(v_ids, v_ends, v_kinds) as cut (id, end_offset, kind)
