@@ -70,6 +70,7 @@ create table queen.queues (
     group_overrides jsonb,                            -- {"GROUP": {"retry_limit": 9}}, where a rate_limit of null = no limit; NULL = none. Read it through options_in_force_v1.
     filter_of uuid,                                   -- the source, if it is the hidden queue of a filtered group
     filter_group text,                                -- that group
+    filtered_groups text[],                           -- the groups that have such a queue of this source; NULL = none
     primary key (id),
     unique (name)
 );
@@ -86,7 +87,7 @@ create index queues_size_limited on queues (id) where retention_enabled and rete
 create index queues_spread on queues (id) where spread > 0 or lease_scope = 'message';
 create index queues_task on queues (task);
 create index queues_with_group_options on queues (id) where group_overrides is not null;
-create trigger filter_source_changed after update on queues for each row when (new.filter_of is null) execute function filter_source_changed_v1();
+create trigger filter_source_changed after update on queues for each row when (new.filtered_groups is not null) execute function filter_source_changed_v1();
 create trigger log_delay_shortened after update on queues for each row when (new.delayed_processing < old.delayed_processing or new.window_buffer < old.window_buffer) execute function log_delay_shortened_v1();
 create trigger log_queue_deleted after delete on queues for each row execute function log_queue_deleted_v1();
 create trigger queue_changed after insert or update on queues for each row execute function log_wakeup_add_v1();

@@ -20,6 +20,7 @@ struct admin_call {
     void (*answer)(struct admin_call *call, int status, struct buf *body);
     /* Answers a failure in the route's own shape; NULL = the common one. */
     void (*fail)(struct admin_call *call, const struct pg_outcome *outcome);
+    void *fail_state;    /* for fail() */
     bool midway;         /* an earlier step has made a part of the change */
     bool is_large;       /* see admin_call_page_waits() */
     bool with_counts;    /* see cursor_move.h */

@@ -3,8 +3,10 @@
 
 #include "base/named_timer.h"
 #include "fcgi/request_input.h"
+#include "pg/sqlstate.h"
 #include "shm/sources.h"
 #include "worker/admission/admission.h"
+#include "worker/core/queue_list.h"
 #include "worker/wait/wake.h"
 
 enum { FIRST_PAUSE_MS = 4, LOOK_MS = 5000 };
@@ -125,14 +127,29 @@ static void held_call_go(struct filter_wait *wait, const struct pg_outcome *fail
     admin_call_start(held->call);
 }
 
+static void held_call_failed(struct admin_call *call, const struct pg_outcome *outcome)
+{
+    struct held_call *held = call->fail_state;
+    call->fail = NULL;
+    if (outcome->status == PG_REFUSED &&
+        strcmp(outcome->sqlstate, SQLSTATE_POP_GROUP_FILTERED) == 0)
+        filter_wait_run(&held->wait, &call->pg);
+    else
+        admin_call_fail(call, outcome);
+}
+
 void filter_wait_start_call(struct admin_call *call, struct slice *queue, struct slice group)
 {
-    if (!request_input_accept(call->r))
-        return;
     struct held_call *held = arena_alloc(request_arena(call->r), sizeof *held);
     *held = (struct held_call){
         .wait = {.w = call->w, .r = call->r, .queue = *queue, .group = group, .done = held_call_go},
         .call = call,
         .queue = queue};
-    filter_wait_run(&held->wait, &call->pg);
+    if (!queue_list_has_group(call->w->filtered_groups, *queue, group)) {
+        call->fail = held_call_failed;
+        call->fail_state = held;
+        admin_call_start(call);
+    } else if (request_input_accept(call->r)) {
+        filter_wait_run(&held->wait, &call->pg);
+    }
 }

@@ -45,8 +45,8 @@ void filter_wait_run(struct filter_wait *wait, struct pg_call *owner);
  * keeper has caught up or the time is over. */
 [[nodiscard]] bool filter_wait_resume(struct filter_wait *wait);
 
-/* Starts a call about one group once the wait has ended. If the group is filtered, *queue has
- * become the hidden queue by then. */
+/* Starts a call about one group. For a filtered one it first waits, and *queue becomes the hidden
+ * queue. The statement must call queue_filter_check_v1, because the worker's list may be old. */
 void filter_wait_start_call(struct admin_call *call, struct slice *queue, struct slice group);
 
 #endif

@@ -37,7 +37,8 @@ enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_IS_PLACED };
 /* The target is an offset, or with NO_OFFSET a time, or with an empty time the end. An empty
  * partition is every partition. The offset also counts in a partition that appears meanwhile. */
 #define SEEK_OFFSET_SQL                                                                            \
-    " from coalesce(queen.group_seek_offset_v1($2, $3, nullif($6, -1)), nullif($6, -1))"           \
+    " from queen.queue_filter_check_v1($2, $1) as checked,"                                        \
+    " coalesce(queen.group_seek_offset_v1(checked, $3, nullif($6, -1)), nullif($6, -1))"           \
     " as next_offset"
 enum { NO_OFFSET = -1 };
 

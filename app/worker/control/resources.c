@@ -20,8 +20,9 @@ PG_STATEMENT(queues_statement, "queues_list",
 PG_STATEMENT(queue_statement, "queue_get", "select queen.queue_get_v1($1, $2, $3)", PG_TEXT,
              PG_INT4, PG_INT4);
 
-PG_STATEMENT(depth_statement, "queue_depth", "select queen.queue_depth_v1($1, $2, $3, $4)", PG_TEXT,
-             PG_TEXT, PG_INT4, PG_INT4);
+PG_STATEMENT(depth_statement, "queue_depth",
+             "select queen.queue_depth_v1(queen.queue_filter_check_v1($1, $2), $2, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(
     releasing_statement, "queue_depth_releasing",

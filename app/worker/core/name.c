@@ -24,8 +24,8 @@ int name_check(const char *field, struct slice name, struct err *err)
     return 0;
 }
 
-static const char reader[] = "__QUEEN_READER__:"; /* as in reader_group_v1 */
-static const char filter[] = "__QUEEN_FILTER__:"; /* as in filter_place_v1 */
+static const char reader[] = "__QUEEN_READER__:";              /* as in reader_group_v1 */
+static const char filter[] = "__QUEEN_READER__:5f1c9e07b3d2:"; /* as in filter_place_v1 */
 
 bool name_is_reader_group(struct slice group)
 {
@@ -39,11 +39,6 @@ bool name_is_filter_place(struct slice group)
 
 int name_check_consumer(const char *field, struct slice group, struct err *err)
 {
-    if (name_is_filter_place(group)) {
-        (void)err_set(err, "%s must not begin with %s, which is reserved for filtered groups",
-                      field, filter);
-        return NAME_INVALID;
-    }
     if (!name_is_reader_group(group))
         return name_check(field, group, err);
     (void)err_set(err, "%s must not begin with %s, which is reserved for reading queues", field,

@@ -19,7 +19,8 @@
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
---             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
+--             flow_replays_delete_v1, log_cursors_drop_v1, log_cleanup_begin_v2 and
+--             filter_letters_return_v1
 -- Locks, in order: for a filtered group, that of readers_turn_v1 and its sources FOR NO KEY UPDATE;
 --             its label_subscriptions FOR UPDATE ascending by key; those of
 --             flow_jobs_lock_v1;
@@ -217,6 +218,12 @@ begin
     end loop;
 
     -- 6. A filtered group's hidden queue goes with its subscription.
+    perform queen.filter_letters_return_v1(hidden)
+    from queen.queues hidden
+    where hidden.name = any (c_hidden);
+    update queen.queues
+    set filtered_groups = nullif(array_remove(queues.filtered_groups, p_group), '{}')
+    where queues.name = any (array(select queen.name_source_v1(unnest(c_hidden))));
     perform queen.queue_delete_v2(hidden.name, null, null, null, p_force => false)
     from unnest(c_hidden) as hidden (name);
 end

@@ -113,9 +113,9 @@ begin
             end)::text
         from unnest(v_page) with ordinality as page (id, place)
         cross join lateral queen.log_partition_v1(page.id) as stored
-        cross join lateral queen.partition_load_v2(
-            page.id, p_group => null, p_has_dead => p_count) as figures
         join queen.queues on queues.id = stored.queue_id
+        cross join lateral queen.partition_shown_load_v1(
+            page.id, queues.filtered_groups is not null, p_has_dead => p_count) as figures
     );
 end
 $$;

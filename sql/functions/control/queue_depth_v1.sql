@@ -23,7 +23,7 @@ as $$
                                   'partition', p.partition, 'pending', p.pending, 'processing', p.processing,
                                   'ready', greatest(p.ready - coalesce((d.jobs ->> k.id::text)::bigint, 0), 0)) order by p.partition), '[]')
                        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k,
-                            queen.partition_load_v2(k.id, nullif(p_group, '')) as p)),
+                            queen.partition_shown_load_v1(k.id, q.filtered_groups is not null, nullif(p_group, '')) as p)),
         case when s.retrying > 0 then json_build_object('waitingRetries', s.retrying) end),
         queen.job_held_json_v1(q.name)),
         queen.json_join_v1(queen.filter_json_v1(q), queen.group_losses_json_v1(q.id, p_group)))::text
@@ -48,6 +48,10 @@ as $$
               from queen.queue_idle_v1(q.id, nullif(p_group, '')) as i
               union all
               select l.pending, l.processing, l.ready, l.retrying, least(l.pending, 1), least(l.ready, 1)
-              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, nullif(p_group, '')) as l) as t) as s
+              from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, nullif(p_group, '')) as l
+              union all
+              select f.pending, f.processing, f.ready, f.retrying, f.partitions_pending, f.partitions_ready
+              from queen.queue_filter_load_v1(q.id) as f
+              where q.filtered_groups is not null and p_group = '') as t) as s
     where q.name = p_queue;
 $$;

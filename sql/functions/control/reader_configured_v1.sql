@@ -20,7 +20,7 @@ declare
 begin
     -- 1. A source must not become a job queue.
     if queen.spread_in_effect_v1(p_new.spread, p_new.lease_scope) < 0
-        and exists (select from queen.queues where queues.filter_of = p_new.id)
+        and p_new.filtered_groups is not null
     then
         raise exception 'queue "%" has filtered groups, so it cannot be a job queue; delete them '
             'first',

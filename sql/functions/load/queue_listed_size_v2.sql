@@ -8,8 +8,9 @@
 --             Elsewhere the lists must have all that is pending, so a present group must follow
 --             every partition, and none may be in its seeding. A job queue gains nothing here: it
 --             has few partitions.
+--             A filtered group counts as in filter_lags_v1.
 -- Tables:     log_catalog, queue_sources, log_groups, those of absent_groups_v1, log_listed_v1,
---             cursor_lag_v1 and partition_load_v2 (read)
+--             cursor_lag_v1, filter_lags_v1 and partition_load_v2 (read)
 -- Locks:      none
 create or replace function queen.queue_listed_size_v2(
     p_queue_id uuid, out pending bigint, out partitions bigint, out open bigint
@@ -19,18 +20,20 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     v_is_source boolean;
+    v_has_filters boolean;
     v_absent text[];
     v_groups bigint[];
     v_covers boolean;
     v_partitions uuid[];
 begin
     select exists (select from queen.queue_sources link where link.source_id = p_queue_id),
+           exists (select from queen.queues hidden where hidden.filter_of = p_queue_id),
            array(
                select absent.consumer_group
                from queen.absent_groups_v1(p_queue_id) as absent
                where absent.sought_at is null
            )
-    into v_is_source, v_absent;
+    into v_is_source, v_has_filters, v_absent;
     if not v_is_source then
         if v_absent = '{}' then
             return;
@@ -45,14 +48,17 @@ begin
     from queen.log_groups consumer
     where consumer.queue_id = p_queue_id
       and consumer.consumer_group <> all (v_absent)
-      and not exists (select from queen.queue_sources link where link.group_id = consumer.id);
+      and (queen.group_is_filter_place_v1(consumer.consumer_group)
+           or not exists (select from queen.queue_sources link where link.group_id = consumer.id));
     if not v_is_source and v_covers is not true then
         return;
     end if;
     v_partitions := array(
-        select distinct listed.partition_id
+        select listed.partition_id
         from unnest(v_groups) as consumer (id),
              queen.log_listed_v1(p_queue_id, consumer.id) as listed
+        union
+        select active.id from queen.filter_active_v1(p_queue_id) as active where v_has_filters
     );
     partitions := cardinality(v_partitions);
 
@@ -69,10 +75,16 @@ begin
     cross join lateral queen.log_partition_v1(active.id) as stored
     cross join lateral (
         select max(consumer.lag) as lag, sum(consumer.open) as open
-        from queen.cursor_lag_v1(active.id) as consumer,
-             queen.cursor_is_absent_v1(
-                 row(stored.*), consumer.consumer_group, consumer.cursor) as verdict
-        where consumer.group_id = any (v_groups) and not verdict.is_absent
+        from (
+            select own.lag, own.open
+            from queen.cursor_lag_v1(active.id) as own,
+                 queen.cursor_is_absent_v1(row(stored.*), own.consumer_group, own.cursor) as verdict
+            where own.group_id = any (v_groups) and not verdict.is_absent
+            union all
+            select filtered.pending, filtered.open
+            from queen.filter_lags_v1(active.id) as filtered
+            where v_has_filters
+        ) as consumer
     ) as slowest;
 end
 $$;

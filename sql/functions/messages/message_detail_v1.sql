@@ -21,7 +21,7 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,
-           case when s.off is not null then
+           case when u.has_dead_copy then 'dead_letter' when s.off is not null then
                queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status, g.retrying) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int - r.unconsumed, cardinality(g.committed),
            coalesce(r.lease_expires_at, g.lease_expires_at), g.queue_mode_id is not null,
@@ -63,19 +63,20 @@ as $$
                    queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(q, c.consumer_group))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
-                   filter (where (t.error)."offset" = s.off))::text as errors
-        from queen.present_cursors_v1(p) as c
-        left join lateral queen.job_row_v1(c.group_id, p.id, s.off) as j on true
+                   filter (where (t.error)."offset" = c."offset"))::text as errors,
+               bool_or(t.state = 'dead_letter' and c.partition_id <> p.id) as has_dead_copy
+        from queen.message_cursors_v1(p, s.off) as c
+        left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
         cross join lateral (
             select case
                        when j.due_at < 'infinity' then queen.job_state_v1(j, statement_timestamp())
-                       when (c.committed >= s.off or (c.cursor).set_aside @> s.off or j.due_at = 'infinity')
+                       when (c.committed >= c."offset" or (c.cursor).set_aside @> c."offset" or j.due_at = 'infinity')
                             and exists (select from queen.log_dlq e
-                                        where e.partition_id = p.id and e."offset" = s.off
+                                        where e.partition_id = c.partition_id and e."offset" = c."offset"
                                           and (e.consumer_group = c.consumer_group and e.rewound_for is null) is true)
                            then 'dead_letter'
                        else coalesce(queen.job_state_v1(j, statement_timestamp()),
-                                     queen.search_group_state_v1(s.off, c.committed, c.cursor, clock_timestamp(), s.off < p.log_start,
+                                     queen.search_group_state_v1(c."offset", c.committed, c.cursor, clock_timestamp(), c.is_removed,
                                                                  s.created_at < queen.group_start_time_v1(c.group_id)))
                    end as state,
                    coalesce(queen.job_error_v1(j), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error

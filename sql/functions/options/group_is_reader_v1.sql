@@ -3,5 +3,5 @@ create or replace function queen.group_is_reader_v1(p_group text)
 returns boolean
 language sql immutable
 as $$
-    select starts_with(p_group, '__QUEEN_READER__:') or queen.group_is_filter_place_v1(p_group);
+    select starts_with(p_group, '__QUEEN_READER__:');
 $$;

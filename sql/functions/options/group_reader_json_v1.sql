@@ -1,5 +1,4 @@
 -- group_reader_json_v1: the member `reader`, which reports add to a reading queue's group.
--- The place of a filtered group gets `filteredGroup` instead.
 --
 -- Parameters: p_queue_id  the source
 -- Returns:    NULL for any other group, without reading a row
@@ -10,10 +9,7 @@ returns json
 language plpgsql stable strict
 as $$
 begin
-    if queen.group_is_filter_place_v1(p_group) then
-        return json_build_object(
-            'filteredGroup', substr(p_group, length(queen.filter_place_v1('')) + 1));
-    elsif not queen.group_is_reader_v1(p_group) then
+    if not queen.group_is_reader_v1(p_group) or queen.group_is_filter_place_v1(p_group) then
         return null;
     end if;
     return (

@@ -5,7 +5,7 @@
 --             p_conflate   aligned: the delivery policy that a first pop asks for; NULL = none
 --             p_workers    aligned: the lease ids of the pops
 --             p_named      the pops name their queues
--- Raises:     QP003 with p_named, if a group is filtered there
+-- Raises:     QP003 with p_named, if a group has become filtered there meanwhile
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
 --             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.

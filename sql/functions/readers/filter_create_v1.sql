@@ -4,7 +4,7 @@
 -- Raises:     SQLSTATE 22R02, 22R08, 22R09, and those of reader_link_v1
 -- Algorithm:  the place in the source starts where the pop asks, and the group wants every copy.
 --             A group that only labels have brought has not read, so it may become filtered.
--- Tables:     queues (insert), consumer_groups_metadata (update), those of the functions called
+-- Tables:     queues (insert, update), consumer_groups_metadata (update), those of the functions called
 -- Locks, in order: the source's row FOR NO KEY UPDATE, those of reader_link_v1. The caller holds
 --             that of readers_turn_v1.
 create or replace function queen.filter_create_v1(
@@ -54,7 +54,9 @@ begin
         case p_mode when 'all' then 'all' else 'now' end, 0, 'partition', 0)
     returning *
     into v_hidden;
-    perform queen.filter_follow_v1(v_source);
+    update queen.queues -- its trigger gives the hidden queue its options
+    set filtered_groups = queues.filtered_groups || p_group
+    where queues.id = v_source.id;
     perform queen.reader_link_v1(v_hidden, v_hidden, p_queue, p_from);
 
     -- 3. Subscribe the group. Reports show the start of its place.

@@ -4,7 +4,7 @@
 --             p_missed_since  since when the group could have taken them as jobs; NULL = it could
 --                 not, or why_no_worker_v1 has had time to see them
 --             p_truncated     a forced truncation deletes them
--- Tables:     group_losses (insert, update)
+-- Tables:     group_losses (insert, update), queues, queue_sources, log_groups (read)
 -- Locks:      that row. The caller has passed age_limits_turn_v1, so these rows need no order.
 create or replace function queen.group_loss_add_v1(
     p_queue_id uuid,
@@ -19,7 +19,19 @@ language plpgsql
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();
+    v_filtered queen.log_groups;
 begin
+    -- What a filtered group has not judged yet counts as its own loss.
+    select member.*
+    into v_filtered
+    from queen.queues hidden
+    join queen.queue_sources link on link.reader_id = hidden.id
+    cross join lateral queen.log_group_v1(hidden.id, hidden.filter_group) as member
+    where hidden.filter_of = p_queue_id and link.group_id = p_group_id;
+    if found then
+        select v_filtered.queue_id, v_filtered.id into p_queue_id, p_group_id;
+    end if;
+
     insert into queen.group_losses as loss
     values (p_queue_id, p_group_id, p_messages, p_oldest, c_now, p_missed_since,
             case when p_missed_since is not null then c_now end,

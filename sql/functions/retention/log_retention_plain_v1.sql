@@ -46,7 +46,7 @@ begin
         from queen.queues queue
         where queue.id = any (array(select (named.stored).queue_id from named))
           and not queen.queue_has_jobs_v1(queue)
-          and not exists (select from queen.queues hidden where hidden.filter_of = queue.id)
+          and queue.filtered_groups is null
     ), due as materialized (
         select named.stored, named.kind, front.end_offset
         from named

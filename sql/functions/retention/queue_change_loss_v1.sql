@@ -7,7 +7,7 @@
 -- Algorithm:  it reads up to c_most_partitions partitions. Unless a resting one has a backlog, it
 --             reads only the active ones.
 -- Tables:     log_partitions, log_segments, log_groups, log_jobs, those of queue_change_cutoff_v1,
---             queue_rest_v1, log_active_v1, log_filled_v1 and groups_unfinished_v1 (read)
+--             queue_rest_v1, log_active_v1, log_filled_v1 and partition_unfinished_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_change_loss_v1(
     p_old queen.queues, p_new queen.queues, out messages bigint, out is_exact boolean
@@ -49,8 +49,12 @@ begin
     else
         v_ids := array(
             select part.id
-            from queen.log_active_v1(p_new.id) as active,
-                 queen.log_partition_v1(active.id) as part
+            from (
+                select id from queen.log_active_v1(p_new.id)
+                union
+                select id from queen.filter_active_v1(p_new.id)
+            ) as active
+            cross join lateral queen.log_partition_v1(active.id) as part
             where part.oldest_live_at < v_cutoff
             limit c_most_partitions + 1
         );
@@ -64,7 +68,7 @@ begin
     left join lateral queen.log_head_v1(part.id, part.last_offset + 1 - c_keep_last) as kept on true
     cross join lateral (
         select max(lacking.messages) as messages
-        from queen.groups_unfinished_v1(
+        from queen.partition_unfinished_v1(
             row(part.*),
             least(queen.log_offset_at_v1(part.id, v_cutoff), kept.base_offset - 1)) as lacking
     ) as unfinished;

@@ -6,7 +6,7 @@
 -- Returns:    groups  a JSON array: those with a dead letter first, even if they were removed
 --                 since, then by name
 --             more    there are others
--- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of present_cursors_v1 and
+-- Tables:     log_partitions, log_dlq, log_groups, log_jobs, those of message_cursors_v1 and
 --             job_due_upto_v1 (read)
 -- Locks:      none
 create or replace function queen.search_groups_v1(
@@ -30,12 +30,22 @@ begin
     select * into v_part from queen.log_partition_v1(p_partition_id);
     v_is_delayed := p_scheduled
     and p_offset > queen.job_due_upto_v1(v_part.queue_id, p_partition_id, c_now);
-    with letters as (
+    with present as materialized (
+        select *
+        from queen.message_cursors_v1(v_part, p_offset) as x
+        order by x.stored_group
+        limit p_limit + 1
+    ), letters as (
         select distinct on (d.consumer_group) d.consumer_group, d.id, d.reason
         from (
+            select p_partition_id, p_offset
+            union all
+            select partition_id, "offset" from present where partition_id <> p_partition_id
+        ) as stored (id, off)
+        cross join lateral (
             select e.consumer_group, e.id, e.reason, e.failed_at
             from queen.log_dlq e
-            where e.partition_id = p_partition_id and e."offset" between p_offset and p_offset
+            where e.partition_id = stored.id and e."offset" between stored.off and stored.off
             order by e."offset"
             limit p_limit + 1
         ) as d
@@ -47,19 +57,14 @@ begin
                    when queen.job_state_v1(j, c_now) = 'running' then 'processing'
                    when j.attempts > 0 then 'retrying'
                    when j.attempts = 0 then 'pending'
-                   when v_is_delayed and p_offset > greatest(c.committed, (c.cursor).batch_end)
+                   when v_is_delayed and c."offset" > greatest(c.committed, (c.cursor).batch_end)
                        then 'scheduled'
                    else queen.search_group_state_v1(
-                           p_offset, c.committed, c.cursor, c_now, p_offset < v_part.log_start,
+                           c."offset", c.committed, c.cursor, c_now, c.is_removed,
                            p_created_at < queen.group_start_time_v1(c.group_id))
                end as state
-        from (
-            select *
-            from queen.present_cursors_v1(v_part) as x
-            order by x.consumer_group
-            limit p_limit + 1
-        ) as c
-        left join lateral queen.job_row_v1(c.group_id, p_partition_id, p_offset) as j on true
+        from present c
+        left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
     ), states as (
         select row_number() over (order by l.id is null, consumer_group) as n,
                case

@@ -169,7 +169,8 @@ begin
                 array(
                     select own_queues.id
                     from own_queues
-                    where own_queues.paused or own_queues.max_size > 0
+                    where (own_queues.paused or own_queues.max_size > 0)
+                      and own_queues.filter_of is null
                 )) as load
             join own_queues as queue on queue.id = load.queue_id
             cross join lateral (
@@ -251,7 +252,7 @@ begin
                         json_build_object(
                             'state', page.state,
                             'queue', queen.name_plain_v1(page.queue),
-                            'consumerGroup', page.consumer_group,
+                            'consumerGroup', queen.filter_group_v1(page.consumer_group),
                             'count', page.count,
                             'oldestSeconds', case
                                 when page.since is not null then queen.seconds_since_v1(page.since)

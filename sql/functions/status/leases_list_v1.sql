@@ -11,13 +11,18 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
-    c_queue constant uuid := (select q.id from queen.queues q where q.name = p_queue);
+    c_queues constant uuid[] := queen.queue_with_filters_v1(p_queue);
+    c_queue constant uuid := c_queues[1];
 begin
     if c_queue is null then
         return null;
     end if;
     return (
-        with leases as materialized (select * from queen.queue_leases_v1(c_queue))
+        with leases as materialized (
+            select lease.*
+            from unnest(c_queues) as queue (id), queen.queue_leases_v1(queue.id) as lease
+            where not queen.group_is_filter_place_v1(lease.consumer_group)
+        )
         select json_build_object(
             'leases', coalesce(
                 json_agg(

@@ -97,14 +97,19 @@ as $$
         ) as resting
         where resting.partitions > 0
     ),
-    -- 3. Add up one series for each group, and one for each queue.
+    -- 3. Add up one series for each group, and one for each queue with its filtered groups.
     series (queue_id, consumer_group, pending, oldest) as (
-        select dated.queue_id, dated.consumer_group, sum(dated.pending), min(dated.oldest)
+        select coalesce(hidden.id, dated.queue_id), queen.filter_group_v1(dated.consumer_group),
+               sum(dated.pending), min(dated.oldest)
         from dated
+        left join queen.queues hidden -- what a filtered group has yet to judge counts as its own
+            on hidden.filter_of = dated.queue_id
+            and queen.filter_place_v1(hidden.filter_group) = dated.consumer_group
         where dated.consumer_group is not null
-        group by dated.queue_id, dated.consumer_group
+        group by 1, 2
         union all
-        select by_partition.queue_id, null as consumer_group, sum(by_partition.pending),
+        select coalesce(hidden.filter_of, by_partition.queue_id), null as consumer_group,
+               coalesce(sum(by_partition.pending) filter (where hidden.id is null), 0),
                min(by_partition.oldest)
         from (
             select dated.queue_id,
@@ -117,8 +122,15 @@ as $$
             from dated
             where not dated.is_absent
             group by dated.queue_id, dated.id
+            union all
+            select source.id, null as oldest, filtered.pending
+            from (select distinct filter_of from queen.queues where filter_of is not null)
+                     as source (id),
+                 queen.queue_filter_load_v1(source.id) as filtered
         ) as by_partition
-        group by by_partition.queue_id
+        left join queen.queues hidden
+            on hidden.id = by_partition.queue_id and hidden.filter_of is not null
+        group by 1
     ),
     -- 4. Rank queues and groups separately. A series gets the better of its ranks by count and age.
     ranked as (

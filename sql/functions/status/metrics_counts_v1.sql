@@ -27,7 +27,8 @@ as $$
             from queen.log_groups reader
             left join queen.message_counts counts
                 on counts.queue_id = reader.queue_id and counts.group_id = reader.id
-            where reader.cursors_from is not null or counts.group_id is not null
+            where (reader.cursors_from is not null or counts.group_id is not null)
+              and not queen.group_is_filter_place_v1(reader.consumer_group)
             order by counts.changed_at desc nulls last, reader.id desc
             limit 1000
         )

@@ -217,12 +217,11 @@ as $$
         select 'queen_dlq_depth', '{scope="cluster"}', queen.json_number_v1(s.value, 'total')
         from queen.stats s where s.topic = 'dead_letters'
         union all
-        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_queue_v1(queen.name_source_v1(q.name)) || '}', sum(e.value::bigint)
+        select 'queen_dlq_depth_by_queue', '{' || queen.prometheus_queue_v1(q.name) || '}', e.value::bigint
         from queen.stats s
         cross join lateral jsonb_each_text(s.value -> 'queues') as e
         join queen.queues q on q.id = e.key::uuid
         where s.topic = 'dead_letters'
-        group by 2
         union all
         select v.family, '', v.value
         from late l

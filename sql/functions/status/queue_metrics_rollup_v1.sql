@@ -70,17 +70,19 @@ begin
         insert into queen.stats (topic, value, measured_at) select 'lag', s.value, v_now from summed s
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), queue_lag as materialized (
-        select l.queue_id, round(avg(l.age_ms))::bigint as avg_ms, max(l.age_ms) as max_ms
+        select coalesce(h.filter_of, l.queue_id) as queue_id, round(avg(l.age_ms))::bigint as avg_ms, max(l.age_ms) as max_ms
         from lag l
+        left join queen.queues h on h.id = l.queue_id and h.filter_of is not null
         where l.age_ms is not null
-        group by l.queue_id
+        group by 1
     ), queue_lag_kept as (
         insert into queen.stats (topic, value, measured_at)
         select 'queue_lag', coalesce(jsonb_object_agg(l.queue_id, jsonb_build_array(l.avg_ms, l.max_ms)), '{}'), v_now
         from (select * from queue_lag x order by x.max_ms desc, x.queue_id limit 1000) as l
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), letters as (
-        select l.queue_id, l.dead as letters from load l where l.dead > 0
+        select l.queue_id, l.dead as letters from load l
+        where l.dead > 0 and l.queue_id not in (select h.id from queen.queues h where h.filter_of is not null)
     ), letters_kept as (
         insert into queen.stats (topic, value, measured_at)
         select 'dead_letters', jsonb_build_object(

@@ -22,7 +22,7 @@ as $$
     ), chosen as materialized (
         select q.id, q.name, q.namespace, q.task, q.created_at from queen.queues q
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task)
+          and (p_task = '' or q.task = p_task) and q.filter_of is null
     ), hosts as materialized (
         select s.* from w cross join lateral queen.metrics_series_v1(w.since, w.until, w.minutes, '', '') as s
     ), queues as (

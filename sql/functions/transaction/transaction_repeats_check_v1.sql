@@ -48,7 +48,12 @@ begin
                                             case
                                                 when queen.job_partition_is_v1(r.partition_id)
                                                     then queen.job_id_v1(r.partition_id, r."offset")
-                                            end)) as a (place)
+                                            end)
+                                        || array(
+                                            select unnest(array_positions(p_ack_pids, copies.id))
+                                            from queen.filter_partitions_v1(r.partition_id)
+                                                as copies
+                                        )) as a (place)
                                 where p_ack_groups[a.place] = g.name
                                   and p_members[cardinality(p_timer_ids)
                                       + a.place] is not distinct from p_members[array_position(

@@ -82,14 +82,6 @@ begin
         return;
     end if;
     v_behind := queen.truncate_unfinished_v1(v_partition, p_before - 1);
-    if c_dry_run then
-        select v_behind || coalesce(jsonb_object_agg(behind.key, behind.value), '{}')
-        into v_behind
-        from queen.filter_partitions_v1(v_partition.id) as copies,
-             queen.log_partition_v1(copies.id) as part,
-             queen.filter_offset_v1(copies.id, p_before) as kept (first),
-             jsonb_each(queen.truncate_unfinished_v1(row(part.*), kept.first - 1)) as behind;
-    end if;
     if v_behind <> '{}' and not c_force then
         status := 409;
         answer := json_strip_nulls(

@@ -53,6 +53,8 @@ declare
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
     c_job constant uuid := queen.job_id_read_v1(p_partition);
     v_queue queen.queues;
+    v_serving queen.queues[]; -- it, and the hidden queues of its filtered groups
+    v_serving_ids uuid[];
     v_completed_before timestamptz; -- older messages go once they are consumed; NULL = none
     v_delivering_since timestamptz;
     v_maintenance record;
@@ -60,11 +62,14 @@ declare
     v_absent text[];
 begin
     -- 1. Read the queue, its load and the maintenance switches.
-    p_queue := queen.queue_serving_v1(p_queue, p_group);
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         return;
     end if;
+    select v_queue || array_agg(hidden), v_queue.id || array_agg(hidden.id)
+    into v_serving, v_serving_ids
+    from queen.queues hidden
+    where hidden.filter_of = v_queue.id;
     if v_queue.retention_enabled and v_queue.completed_retention_seconds > 0 then
         v_completed_before := v_now - make_interval(secs => v_queue.completed_retention_seconds);
     end if;
@@ -84,14 +89,15 @@ begin
     -- 2. Read the cursors of the active partitions. Where none has a jobs_floor, the slowest that
     --    is present holds back its distance to the next.
     with cursors as materialized (
-        select consumer.*, presence.is_absent,
+        select consumer.*, serving.id as serving_id, presence.is_absent,
                case
                    when row_number() over slowest_first = 1
                        and count(consumer.jobs_floor) over peers = 0
                        and not presence.is_absent
                        then consumer.pending - lead(consumer.pending) over slowest_first
                end as holds_back
-        from queen.why_cursors_v2(v_queue.id, v_now) as consumer
+        from unnest(v_serving_ids) as serving (id)
+        cross join lateral queen.why_cursors_v2(serving.id, v_now) as consumer
         cross join lateral (
             select consumer.consumer_group = any (v_absent)
             and not exists (
@@ -103,22 +109,25 @@ begin
             ) as is_absent
             offset 0
         ) as presence
+        where not queen.group_is_filter_place_v1(consumer.consumer_group)
         window peers as (partition by consumer.partition_id, presence.is_absent),
                slowest_first as (peers order by consumer.pending desc)
     ),
     -- 2a. Judge their leases. The planner expects few cursors, so step 9 uses hashed sets of these
     --     rows instead of a join.
     at_work as materialized (
-        select *
-        from queen.why_at_work_v1(
-            v_queue,
+        select work.*
+        from unnest(v_serving_ids) with ordinality as serving (id, place)
+        cross join lateral queen.why_at_work_v1(
+            v_serving[serving.place],
             array(
                 select (partition_id, partition, consumer_group,
                         case when leased_until is not null then lease_id end,
                         unread, head_at, active_at, attempts, reason, room)::queen.why_cursor
                 from cursors
+                where cursors.serving_id = serving.id
             ),
-            v_now)
+            v_now) as work
     ),
     -- 3. Read the limits and findings of the whole queue.
     summary as materialized (
@@ -148,7 +157,7 @@ begin
         -- 4b. The resting partitions, in one row for each group.
         select resting.consumer_group, resting.cursors, resting.pending, resting.partitions_pending,
                null as leases,
-               case when resting.pending > 0 then queen.queue_idle_oldest_v1(v_queue.id) end,
+               case when resting.pending > 0 then queen.queue_idle_oldest_v1(serving.id) end,
                resting.active_at, null as holds_back, null as lease_expires_at, null as ready_at,
                null as retrying, null as next_at,
                v_queue.retention_keep_last > 0
@@ -158,7 +167,7 @@ begin
                    where log_catalog.queue_id = v_queue.id
                      and log_catalog.oldest_live_at < v_completed_before
                ) as is_spared
-        from queen.groups_idle_v1(v_queue.id) as resting
+        from unnest(v_serving_ids) as serving (id), queen.groups_idle_v1(serving.id) as resting
         union all
         -- 4c. What a group holds back in the partitions that step 2 left out.
         select log_groups.consumer_group, 0 as cursors, 0 as pending, 0 as partitions_pending,
@@ -207,14 +216,14 @@ begin
                    v_delivering_since, v_queue.reopened_at,
                    max(counted.active_at) + queen.rate_window_v1(v_queue, counted.consumer_group),
                    (
-                       select metadata.created_at
-                       from queen.consumer_groups_metadata as metadata
-                       where metadata.queue_id = v_queue.id
-                         and metadata.consumer_group = counted.consumer_group
+                       select max(metadata.created_at)
+                       from unnest(v_serving_ids) as serving (id),
+                            queen.group_metadata_v1(serving.id, counted.consumer_group) as metadata
                    ))
                and not queen.why_outranked_v1(
                    v_queue, counted.consumer_group, c_quiet_since) as idle
         from counted
+        where not queen.group_is_filter_place_v1(counted.consumer_group)
         group by counted.consumer_group
         having sum(counted.cursors) > 0
     ),
@@ -500,13 +509,21 @@ begin
                                        end),
                                    queen.json_join_v1(
                                        queen.group_losses_json_v1(
-                                           v_queue.id, by_group.consumer_group),
+                                           coalesce(hidden.id, v_queue.id),
+                                           by_group.consumer_group),
                                        queen.group_own_json_v1(v_queue, by_group.consumer_group)))
                                order by by_group.pending desc, by_group.consumer_group),
                            '[]')
                        from by_group
-                       left join queen.why_removals_v1(v_queue.id, p_metadata) as removal
-                           using (consumer_group)
+                       left join unnest(v_serving) as hidden
+                           on hidden.filter_group = by_group.consumer_group
+                       left join (
+                           select serving.id as serving_id, effect.*
+                           from unnest(v_serving_ids) as serving (id),
+                                queen.why_removals_v1(serving.id, p_metadata) as effect
+                       ) as removal
+                           on removal.serving_id = coalesce(hidden.id, v_queue.id)
+                           and removal.consumer_group = by_group.consumer_group
                    ),
                    'total', case
                        when exists (select from chosen where chosen.only_offset is not null)

@@ -31,7 +31,7 @@ begin
         v_is_empty := not exists (
             select from queen.queue_load_v1(array[p_queue.id]) as load where load.pending > 0);
     end if;
-    for v_link in select * from queen.reader_links_v1(p_queue) loop
+    for v_link in select * from queen.reader_links_v1(p_queue) where filter_group is null loop
         v_group := queen.reader_group_v1(v_link.reader);
         v_names := array[to_json(v_link.reader), to_json(v_link.source), to_json(v_group)]::text[];
         return query

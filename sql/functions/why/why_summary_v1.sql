@@ -52,6 +52,9 @@ as $$
                    select w.state, null, w.finding
                    from queen.why_readers_v1(p_queue) as w
                    union all
+                   select w.state, null, w.finding
+                   from queen.why_filters_v1(p_queue) as w
+                   union all
                    select 'starved', w.since, w.finding
                    from queen.why_starved_v1(p_queue) as w
                    union all

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, WHERE } from '../../lib/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { clearAsLarge } from '../../lib/internals/reader_claims.mjs';
-import { cutMessages, freshMetrics, hiddenQueues, storedCopies } from '../../lib/internals/filters.mjs';
+import { cutMessages, cutTogether, freshMetrics, hiddenQueues, storedCopies } from '../../lib/internals/filters.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 import { newQueue, pushEvents } from '../../lib/readers.mjs';
@@ -245,6 +245,12 @@ describe("the copies of a filtered group go with the source's messages", () => {
         assert.deepEqual([await copies(g), (await g.depth()).expiredUnread], [0, 4]);
     });
 
+    it('by age, and never stay behind when partitions are cut together', async () => {
+        const g = await filled();
+        await cutTogether(c.instance, g.queue);
+        assert.equal(await copies(g) > 0, (await json(`resources/queues/${g.queue}`)).totals.total > 0);
+    });
+
     it('by completed retention, which waits for the group', async () => {
         const g = await filled();
         await g.take(['y0', 'y2'], { batch: 2, autoAck: true });
@@ -273,6 +279,16 @@ describe("the copies of a filtered group go with the source's messages", () => {
         await g.take(['y4', 'y5'], { autoAck: true });
         assert.equal((await truncate({ beforeOffset: 5 })).status, 200);
         assert.equal(await copies(g), 1);
+    });
+
+    it('by a truncation within a segment, whose leased messages can still be acked', async () => {
+        const g = await filled(), batch = await g.take(['y0', 'y2', 'y4', 'y5']);
+        await g.push(['y6', 'n7', 'y8']);
+        await g.depth();
+        assert.equal((await g.call('POST', `/api/v1/queues/${g.queue}/truncate`, { partition: 'P', beforeOffset: 5, force: true })).deleted, 5);
+        assert.equal(await copies(g), 3);
+        await batch.complete();
+        assert.deepEqual((await g.take(['y6', 'y8'])).messages.map((m) => [m.offset, m.data]), [[4, MATCH], [5, MATCH]]);
     });
 
     it('by an erase, with their dead letters', async () => {

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
-import { FilteredGroup, MATCH } from '../../lib/filters.mjs';
+import { FilteredGroup, MATCH, WHERE } from '../../lib/filters.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { copiesContain, storedCopies } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, NamedTimers } from '../../lib/internals/named_timers.mjs';
 import { gateClaims } from '../../lib/internals/reader_claims.mjs';
-import { Queen, unique, useQueen } from '../../lib/queen.mjs';
+import { Batch, Queen, unique, useQueen } from '../../lib/queen.mjs';
 import { duringClaims, keeperOf, suspendKeeper } from '../../lib/reader_faults.mjs';
 import { pushEvents } from '../../lib/readers.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
@@ -63,6 +63,32 @@ describe('a filtered group on two hosts', () => {
         const ack = { transactionId: 'y1', partitionId: batch.partitionId, leaseId: batch.leaseId, status: 'completed' };
         for (const outsider of [foreign, stranger]) assert.equal((await outsider.queen.ackBatch([ack], 'g')).json[0].success, false);
         await batch.complete();
+    });
+
+    it('is open to grants only as their own group and partition, in their tenant', async () => {
+        const tenant = { 'X-Queen-Tenant': randomUUID() }, g = await FilteredGroup.start(await clientOf(c.instance, {}, tenant)), sink = unique();
+        const granted = (more, headers = tenant) => clientOf(c.instance,
+            { grants: [{ queue: g.queue, partition: 'P', group: 'g', ops: ['consume'], ...more }, { queue: sink, ops: ['produce'] }] }, headers);
+        const own = await granted(), pop = (who) => who.popPartition(g.queue, 'P', { consumerGroup: 'g', where: WHERE, batch: 1 });
+        const transact = (who, ...operations) => who.post('/api/v1/transaction', { operations });
+        await g.push(['n0', 'y1', 'y2']);
+        const [{ partitionId, leaseId, offset }] = (await pop(own)).json.messages;
+        const ack = { transactionId: 'y1', partitionId, leaseId, consumerGroup: 'g', status: 'completed' };
+        const link = { type: 'link', queue: sink, from: { partitionId, offset } };
+        for (const other of [await granted({ group: 'h' }), await granted({ partition: 'Q' }), await granted({ queue: unique() })]) {
+            const answers = [await pop(other), await other.ack(ack), await transact(other, { type: 'ack', ...ack })];
+            assert.deepEqual(answers.map((answer) => answer.status), [403, 403, 403]);
+        }
+        assert.equal((await transact(await granted({ partition: 'Q' }), link)).status, 403);
+        for (const stranger of [await granted({}, {}), await granted({}, { 'X-Queen-Tenant': randomUUID() })]) {
+            assert.equal((await pop(stranger)).json.code, 'queue_not_found');
+            for (const answer of [await stranger.ack(ack), await transact(stranger, { type: 'ack', ...ack }), await transact(stranger, link)])
+                assert.doesNotMatch(answer.text, /"success":true/);
+        }
+        assert.equal((await transact(own, { type: 'ack', ...ack }, link)).json.success, true);
+        await g.queen.take(sink, ['y1']);
+        await new Batch(own, (await pop(own)).json).complete();
+        assert.equal((await g.depth()).pending, 0);
     });
 
     it('answers while no keeper copies, and gets each match once after a keeper is killed', async () => {

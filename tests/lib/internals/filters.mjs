@@ -23,3 +23,32 @@ export const freshMetrics = (instance) => instance.psql(`
     insert into queen.stats (topic, value, measured_at) values ('backlog', queen.metrics_backlog_v1(1000, 1000), now())
     on conflict (topic) do update set value = excluded.value;
     select queen.metrics_prometheus_v1()`);
+
+/** The step of retention that cuts many partitions at once, as if all the queue's messages were old enough. */
+export const cutTogether = (instance, queue) => instance.psql(`
+    select from queen.queues, queen.log_catalog catalog, queen.age_limits_turn_v1(true),
+        queen.log_retention_plain_v1(array[catalog.id], '{infinity}', null, '{retention}')
+    where queues.name = ${literal(queue)} and catalog.queue_id = queues.id`);
+
+/** Stops or resumes the copying for the queue's filtered groups. */
+export const holdCopying = (instance, queue, held) => instance.psql(`
+    update queen.queues source
+    set paused_groups = (select array_agg(queen.filter_place_v1(filter_group)) from queen.queues where filter_of = source.id and ${held})
+    where name = ${literal(queue)}`);
+
+/** What a pop without `where` gets from the database, whatever its worker knows: the SQLSTATE, and the partitions for the ready board. */
+export async function unlistedPop(instance, queue, group) {
+    const [name, named] = [queue, group].map((text) => `array[${literal(text)}]`);
+    const ready = await instance.psql(`select coalesce(cardinality(ready), 0) from queen.log_pop_ready_v1(${name}, ${named}, 10, null)`);
+    const sqlstate = await instance.psql(`do $$ begin
+        perform queen.log_pop_multi_v1(${name}, '{null}', ${named}, '{10}', '{1}', '{60}', '{lease}', '{false}', '{all}', '{""}');
+        perform set_config('test.sqlstate', '00000', false);
+        exception when others then perform set_config('test.sqlstate', sqlstate, false); end $$;
+        select current_setting('test.sqlstate')`);
+    return { sqlstate: sqlstate.split('\n').at(-1), ready: Number(ready) };
+}
+
+/** The texts by which an answer could give away the queue's hidden queues, or the places of their groups. */
+export const hiddenNames = async (instance, queue) => JSON.parse(await instance.psql(`
+    select json_agg(text) from queen.queues, unnest(array[id::text, left(name, 37), queen.filter_place_v1('')]) as text
+    where id in ${hiddenOf(queue)}`));

@@ -1,8 +1,8 @@
 /* The pop of a filtered group: an ordinary call on the group's hidden queue, after the wait of
  * call/filter_wait.h.
  *
- * A pop without `where` starts as a plain one, unless the worker's list names its group. The group
- * is not registered in the source, so the registration refuses it with POP_FILTERED. */
+ * A pop without `where` starts as a plain one, unless the worker's list names its group. SQL then
+ * refuses it with POP_FILTERED. */
 #ifndef WORKER_POP_FILTER_H
 #define WORKER_POP_FILTER_H
 

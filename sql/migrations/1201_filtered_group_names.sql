@@ -1,0 +1,3 @@
+-- commits with the functions
+-- schema.sql describes what is new.
+alter table queen.queues add column filtered_groups text[];
