@@ -4,7 +4,8 @@
 -- Raises:     SQLSTATE 22R02, 22R08, 22R09, and those of reader_link_v1
 -- Algorithm:  the place in the source starts where the pop asks, and the group wants every copy.
 --             A group that only labels have brought has not read, so it may become filtered.
--- Tables:     queues (insert, update), consumer_groups_metadata (update), those of the functions called
+-- Tables:     queues (insert, update), consumer_groups_metadata (update), those of the
+--             functions called
 -- Locks, in order: the source's row FOR NO KEY UPDATE, those of reader_link_v1. The caller holds
 --             that of readers_turn_v1.
 create or replace function queen.filter_create_v1(

@@ -9,7 +9,8 @@ returns table (source text, consumer_group text, obstacle text, lag bigint, olde
 language sql stable
 as $$
     select queen.name_stored_v1(queen.name_tenant_v1(p_reader.name), links.source),
-           coalesce(queen.filter_place_v1(links.filter_group), queen.reader_group_v1(p_reader.name)),
+           coalesce(
+               queen.filter_place_v1(links.filter_group), queen.reader_group_v1(p_reader.name)),
            links.obstacle, links.lag, links.oldest
     from queen.reader_links_v1(p_reader) as links
     join queen.why_reader_advice_v1() as advice on advice.obstacle = links.obstacle

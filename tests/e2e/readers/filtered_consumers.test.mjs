@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, MISS, WHERE } from '../../lib/filters.mjs';
 import { endRetryPause, expireLeases } from '../../lib/internals/cursors.mjs';
-import { unlistedPop } from '../../lib/internals/filters.mjs';
+import { cutMessages, unlistedPop } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 
@@ -45,6 +45,13 @@ describe('a delayed push of a stored id', () => {
         const statuses = [];
         for (const id of ['n0', 'y1', 'n2', 'y3', 'y4']) statuses.push(await repeat(g, id));
         assert.deepEqual(statuses, ['duplicate', 'queued', 'duplicate', 'queued', 'duplicate']);
+    });
+
+    it('postpones a message that retention has deleted after its ack', async () => {
+        const [g, batch] = await leased(['n0', 'y1']);
+        await batch.complete();
+        await cutMessages(c.instance, g.queue, 'completed');
+        assert.equal(await repeat(g, 'y1'), 'queued');
     });
 
     it('postpones a delayed message during its lease, alone or with its ack', async () => {
@@ -124,7 +131,11 @@ describe('the failures of a filtered group', () => {
         assert.equal(page.totals.deadLetter, 1);
         await g.take([], { subscriptionMode: 'new' });
         await g.call('POST', `/api/v1/dlq/${before.id}/replay`, {});
-        await g.take([`dlq:${before.id}`]);
+        await (await g.take([`dlq:${before.id}`])).ack([[`dlq:${before.id}`, 'dlq']]);
+
+        await cutMessages(c.instance, g.queue, 'age');
+        await g.call('DELETE', g.path);
+        assert.deepEqual((await letters(g)).map((letter) => letter.data), [MATCH], 'also if the message is gone');
     });
 });
 
