@@ -79,6 +79,10 @@ begin
     if v_row.partition_id is null then
         return queen.ack_refusal_v1('consumer not found', p_partition_id, p_group, p_worker);
     end if;
+    if p_worker = '' and v_row.set_aside is not null then
+        perform queen.set_aside_pass_v1(array[p_partition_id], array[p_group]);
+        select * into v_row from queen.log_cursor_v1(p_partition_id, p_group);
+    end if;
     if p_worker = '' and v_row.batch_end is null and v_row.total_consumed = 0 then
         perform queen.queue_size_forget_absent_v1(p_partition_id, p_group);
     end if;

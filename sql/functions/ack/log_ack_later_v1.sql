@@ -106,6 +106,7 @@ begin
             ) as unnamed (off)
         ) as message
         where message.off >= c_start -- retention has deleted the others, so no retry follows
+          and (p_cursor.set_aside @> message.off) is not true
     ) as aside;
     v_first := v_rows.first;
     v_done := v_rows.done;

@@ -64,6 +64,7 @@ declare
     v_checked bigint[];
     v_missing bytea[];
     v_settled bytea[];
+    v_aside bytea[]; -- keys of the items whose messages are set aside
 begin
     lists := '{"noopHashes":[],"staleHashes":[],"unresolvedHashes":[]}';
 
@@ -130,6 +131,17 @@ begin
         v_by_id := array_position(v_fitting, null) is not null;
     end if;
 
+    -- 2b. A set-aside message is settled. No lease holds one.
+    if p_cursor.set_aside is not null and not p_leased then
+        select array_agg(kept.off order by item.ord), max(kept.off), count(distinct kept.off),
+               array_agg(item.key) filter (where p_cursor.set_aside @> item.off)
+        into v_offsets, v_top, v_distinct, v_aside
+        from unnest(c_keys, v_offsets) with ordinality as item (key, off, ord)
+        cross join lateral (
+            select case when not p_cursor.set_aside @> item.off then item.off end as off
+        ) as kept;
+    end if;
+
     -- 3. Without a lease id, drop the items that may repeat the ack of an earlier batch. A call
     -- that names exactly the next delivered messages needs no such check. A redelivery that no
     -- failure caused is trusted like a lease, or a doubtful id would bring it back for ever.
@@ -194,6 +206,7 @@ begin
             select case
                        when not coalesce(
                                item.fitting < p_low, item.hash in (select unnest(v_settled)))
+                           and (item.key = any (v_aside)) is not true
                            then 'unresolvedHashes'
                        when item.status = 'completed' then 'noopHashes'
                        else 'staleHashes'

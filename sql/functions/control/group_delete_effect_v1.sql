@@ -25,7 +25,7 @@ declare
         where m.queue_id = p_group.queue_id and m.consumer_group = p_group.consumer_group
     );
 begin
-    select coalesce(sum(m.skipped + coalesce(j.skipped, 0)), 0),
+    select coalesce(sum(m.skipped + coalesce(j.skipped, 0) - coalesce(aside.passed, 0)), 0),
            coalesce(
                sum(
                    case
@@ -33,6 +33,7 @@ begin
                            then (m.redelivered > 0 and s.committed >= p.last_offset
                                  or l.leased > 0 and c.batch_end >= p.last_offset)::int
                        else m.redelivered + coalesce(j.redelivered, 0) + l.leased
+                           + coalesce(aside.ahead, 0)
                    end),
                0)
     into skipped, redelivered
@@ -51,6 +52,14 @@ begin
     cross join lateral queen.group_move_v1(row(p.*), s.committed, s.target) as m
     cross join lateral queen.lease_messages_v1(
         row(c.*), greatest(s.target + 1, p.log_start), now()) as l (leased)
+    cross join lateral (
+        select queen.set_aside_count_v1(
+                   c.set_aside, p_group.id, p.id, greatest(c.committed + 1, p.log_start),
+                   s.target) as passed,
+               queen.set_aside_count_v1(
+                   c.set_aside, p_group.id, p.id,
+                   greatest(c.committed + 1, p.log_start, s.target + 1), p.last_offset) as ahead
+    ) as aside
     left join lateral (
         select moved.*
         from (

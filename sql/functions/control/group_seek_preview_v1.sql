@@ -14,7 +14,12 @@ language sql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with moves as materialized (
-        select m.skipped + coalesce(j.skipped, 0) as skipped,
+        select m.skipped + coalesce(j.skipped, 0)
+                   - coalesce(
+                       queen.set_aside_count_v1(
+                           (c.cursor).set_aside, c.group_id, p.id,
+                           greatest(c.committed + 1, p.log_start), t.target),
+                       0) as skipped,
                m.redelivered + coalesce(j.redelivered, 0)
                    + queen.lease_messages_v1(
                        c.cursor, greatest(t.target + 1, p.log_start), now()) as redelivered,

@@ -111,6 +111,7 @@ begin
     perform from queen.log_cursors_lock_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
     perform queen.change_ids_check_v1(
         p_ids, p_group, p_queue, p_partition, p_partition_id => null, p_ends_all => true);
+    perform queen.set_aside_pass_v1(v_ids, array_fill(p_group, array[cardinality(v_ids)]));
 
     -- 4. Apply the move to the dead letters of jobs, and then to the cursors' rows in log_jobs.
     perform queen.job_letters_seek_v1(
@@ -164,7 +165,8 @@ begin
             last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(consumer.*), seek.target)),
             last_error = null,
-            set_aside = null,
+            set_aside = queen.set_aside_above_v1(
+                consumer.set_aside, greatest(consumer.committed, seek.target)),
             consumption = queen.cursor_consumption_v1(row(consumer.*), v_now),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         from unnest(v_ids) as sought (id),
@@ -182,10 +184,14 @@ begin
                   consumer.committed as after,
                   queen.lease_messages_v1(
                       row(earlier.*), greatest(consumer.committed + 1, stored.log_start),
-                      v_now) as leased
+                      v_now) as leased,
+                  queen.set_aside_count_v1(
+                      earlier.set_aside, v_group.id, stored.id,
+                      greatest(earlier.committed + 1, stored.log_start),
+                      consumer.committed) as set_aside
     )
     select array_agg(moved.partition_id) filter (where moved.after < moved.before),
-           group_seek_v2.skipped + coalesce(sum(move.skipped), 0),
+           group_seek_v2.skipped + coalesce(sum(move.skipped - coalesce(moved.set_aside, 0)), 0),
            group_seek_v2.redelivered + coalesce(sum(move.redelivered + moved.leased), 0)
     into v_back, skipped, redelivered
     from moved, queen.group_move_v1(moved.partition, moved.before, moved.after) as move;

@@ -12,6 +12,7 @@ as $$
         when (p_cursor.last_error)."offset" > p_cursor.committed then (p_cursor.last_error)."offset"
         when p_cursor.released_signal = 'retry'
             and p_cursor.released_offset > p_cursor.committed
+            and (p_cursor.set_aside @> p_cursor.released_offset) is not true
             and p_cursor.attempt_count > (p_cursor.batch_end is not null)::int
             then p_cursor.released_offset
     end;

@@ -4,7 +4,8 @@
 -- Parameters and result: as log_pop_serve_v1
 -- Algorithm:  the retry is leased together with its cursor. It waits while an earlier delivery of
 --             the partition is unfinished, because the cursor keeps the counts of that, and when it
---             is the turn of a new message. Replays go in the order of replay_first_v1.
+--             is the turn of a new message. Replays go in the order of replay_first_v1. That of
+--             a set-aside message waits for the messages before it.
 -- Tables:     queues, consumer_groups_metadata, log_groups, log_partitions (read), log_consumers
 --             (update), those of replay_first_v1 and job_redeliver_v2
 -- Locks, in order: log_consumers FOR UPDATE SKIP LOCKED, those of job_redeliver_v2: never waits.
@@ -98,6 +99,7 @@ begin
                 is distinct from 'later'
         then
             v_replay := queen.replay_first_v1(v_cursor.partition_id, v_group, v_cursor.jobs_floor);
+            continue when v_seen.waits and v_cursor.set_aside @> v_replay."offset";
             if v_replay."offset" is not null then
                 perform
                 from queen.log_jobs job

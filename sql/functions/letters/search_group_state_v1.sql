@@ -24,6 +24,7 @@ returns text
 language sql stable
 as $$
     select case
+        when p_cursor.set_aside @> p_offset then 'skipped'
         when s.status = 'pending' and p_removed then 'skipped'
         when s.status = 'pending'
             and (p_offset <= p_cursor.batch_end

@@ -66,7 +66,11 @@ as $$
         offset 0
     ) as j on true
     cross join lateral (
-        select coalesce(j.head, w.head) as head, greatest(p.last_offset - w.head + 1, 0) as stored
+        select coalesce(j.head, w.head) as head,
+               greatest(p.last_offset - w.head + 1, 0) - coalesce(
+                   queen.set_aside_count_v1(
+                       (c.cursor).set_aside, c.group_id, p.id, w.head, p.last_offset),
+                   0) as stored
     ) as n
     cross join lateral (
         select case

@@ -17,7 +17,7 @@
 --             open        with an open row
 --             pausing     cursors in a retry pause; their first messages count as ready
 -- Tables:     log_partitions, log_catalog, log_work, log_segments, those of log_cursors_v1,
---             cursor_is_absent_v1 and job_figures_v1 (read)
+--             cursor_is_absent_v1, job_figures_v1 and partition_set_aside_v1 (read)
 -- Locks:      none
 create or replace function queen.partition_load_v2(
     p_partition_id uuid, p_group text default null, p_has_dead boolean default true
@@ -121,7 +121,8 @@ as $$
                        select hold.paused_until
                        from queen.claim_hold_v1(consumer.cursor, statement_timestamp()) as hold
                    )) as pausing,
-               count((consumer.cursor).jobs_floor) > 0 as has_rows
+               count((consumer.cursor).jobs_floor) > 0 as has_rows,
+               count((consumer.cursor).set_aside) > 0 as has_set_aside
         from queen.log_cursors_v1(row(part.*)) as consumer
         where case
                   when p_group is not null then consumer.consumer_group = p_group
@@ -147,7 +148,13 @@ as $$
                least(cursors.leased + coalesce(jobs.running, 0), combined.pending) as processing
         from (
             select greatest(part.last_offset - cursors.wanted + 1, 0)
-                + coalesce(jobs.pending, 0) as pending
+                + coalesce(jobs.pending, 0)
+                - case
+                    when cursors.has_set_aside
+                        then queen.partition_set_aside_v1(
+                            part.id, cursors.group_ids, cursors.wanted)
+                    else 0
+                end as pending
         ) as combined
     ) as backlog
     offset 0;

@@ -98,6 +98,10 @@ begin
         end;
         return;
     end if;
+    if v_cursor.set_aside is not null then
+        perform queen.set_aside_pass_v1(array[p_partition_id], array[p_group]);
+        select * into v_cursor from queen.log_cursor_v1(p_partition_id, p_group);
+    end if;
 
     -- 3. A repeated call finds its dead letter.
     if exists (select 1 from queen.log_dlq letter where letter.id = p_id) then

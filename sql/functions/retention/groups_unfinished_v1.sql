@@ -20,6 +20,7 @@ begin
                reader.consumer_group as name,
                greatest(reader.committed, cleared.upto, p_partition.log_start - 1) as committed,
                (reader.cursor).batch_end,
+               (reader.cursor).set_aside,
                -- A cursor that is not made yet will inherit the cancelled jobs of group 0.
                case
                    when (reader.cursor).committed is null then 0
@@ -35,6 +36,10 @@ begin
     loop
         -- A message with a row counts by that row, unless it has ended or is a copy, which stays.
         select greatest(p_end - v_group.committed, 0)
+            - coalesce(
+                queen.set_aside_count_v1(
+                    v_group.set_aside, v_group.id, p_partition.id, v_group.committed + 1, p_end),
+                0)
             - count(*) filter (where job."offset" > v_group.committed)
             + count(*) filter (where job.due_at < 'infinity' and job.blob is null)
         into messages

@@ -85,6 +85,7 @@ begin
             select array_agg(held.place) filter (where held.place is not null) as places,
                    count(*) filter (
                        where (reader.cursor).jobs_floor is not null
+                          or (reader.cursor).set_aside is not null
                           or loser.loses and held.place is null) as obstacles
             from queen.log_cursors_v1(due.stored) as reader
             cross join lateral (

@@ -27,9 +27,14 @@ as $$
                partition.last_created_at, partition.last_offset,
                coalesce(jobs.head, unread.wanted) as wanted,
                greatest(partition.last_offset - unread.wanted + 1, 0)
-                   + coalesce(jobs.pending, 0) as pending,
+                   + coalesce(jobs.pending, 0)
+                   - coalesce(
+                       queen.set_aside_count_v1(
+                           (consumer.cursor).set_aside, consumer.group_id, partition.id,
+                           unread.wanted, partition.last_offset),
+                       0) as pending,
                jobs.oldest, jobs.ready_at,
-               jobs.open + jobs.ahead > 0 as has_rows
+               jobs.open + jobs.ahead > 0 or (consumer.cursor).set_aside is not null as has_rows
         from queen.queues
         cross join lateral queen.log_active_v1(queues.id) as active
         cross join lateral queen.log_partition_v1(active.id) as partition

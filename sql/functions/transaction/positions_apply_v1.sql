@@ -21,6 +21,8 @@ declare
     v_back record;
 begin
     v_moves := queen.positions_settle_v1(p_positions, p_leases);
+    perform queen.set_aside_pass_v1(array_agg(r.partition_id), array_agg(r.consumer_group))
+    from queen.positions_rows_v1(v_moves) as r;
     perform queen.job_letters_seek_v1(
         row(g.*), r.partition_id, c.committed,
         coalesce(r.next_offset - 1, queen.log_offset_at_v1(r.partition_id, s.moment, s.epoch)),
@@ -58,7 +60,11 @@ begin
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null,
                 skips = null,
-                set_aside = null,
+                set_aside = case
+                    when r.next_offset is not null
+                        then queen.set_aside_above_v1(
+                            c.set_aside, greatest(c.committed, r.next_offset - 1))
+                end,
                 consumption = queen.cursor_consumption_v1(row(c.*), v_now),
                 generation = c.generation + 1,
                 shelved = queen.log_unshelve_v1(row(c.*))
