@@ -120,7 +120,7 @@ describe('finding what is stuck', { concurrency: 4 }, () => {
             return [json.skipped, json.redelivered, json.leases];
         };
         assert.deepEqual(await preview({ toEnd: true }), [2, 0, 1]);
-        assert.deepEqual(await preview({ timestamp: '2020-01-01T00:00:00Z' }), [0, 1, 1]);
+        assert.deepEqual(await preview({ timestamp: '2020-01-01T00:00:00Z' }), [0, 2, 1], 'the completed message and the leased one');
         await batch.complete();
     });
 });

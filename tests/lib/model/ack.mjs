@@ -12,8 +12,9 @@ const refused = (error) => ({ success: false, error, leaseReleased: false, dlq: 
 /* lease: the one that the ack names, or null. Returns one result for each mark. */
 export function ack(cursor, lease, marks, { inTransaction = false } = {}) {
     if (lease && lease !== cursor.liveLease) return lateAck(cursor, lease, marks);
-    const { log, next, batch, released, liveLease } = cursor;
-    const view = { log, next, batch, retries: cursor.failures.count, withLease: lease !== null,
+    if (!lease) cursor.passAside();
+    const { log, next, batch, released, liveLease, aside } = cursor;
+    const view = { log, next, batch, aside: lease ? [] : aside, retries: cursor.failures.count, withLease: lease !== null,
         openEnd: liveLease ? batch.end : Infinity, deliveredEnd: (batch ?? released)?.end ?? 0 };
     requireRemembered(view, marks, liveLease !== null);
     if (!liveLease && next < log.emptiedAt) throw new Unspecified('a cursor that an empty pop may have moved past deleted messages');

@@ -10,7 +10,8 @@ export function countMoves(cursors, targetOf) {
     const distances = cursors.map((cursor) => targetOf(cursor) - Math.min(cursor.head, cursor.log.end));
     const sum = (sign) => distances.reduce((total, distance) => total + Math.max(sign * distance, 0), 0);
     const leased = cursors.reduce((total, cursor, i) => total + Math.max(cursor.leasedCount - Math.max(distances[i], 0), 0), 0);
-    return { skipped: sum(1), redelivered: sum(-1) + leased };
+    const aside = cursors.reduce((total, cursor) => total + cursor.asideBefore(targetOf(cursor)), 0);
+    return { skipped: sum(1) - aside, redelivered: sum(-1) + leased };
 }
 
 export class Cursor {
@@ -23,6 +24,8 @@ export class Cursor {
     expired = []; // the batches whose leases have expired
     passed = []; // [{lease, id, offset, until, taken}]: messages that an ack completed without naming them
     isolated = null; // {from, end}: messages that come singly, because a transaction completed one behind a retry
+    aside = []; // the offsets of dead letters by request, which the cursor had not reached
+    hasPassedAside = false; // since its last delivery
     lastPauseEnd = 0;
     changedAt = 0; // the queue's event number of the last lease, release or move
 
@@ -31,7 +34,26 @@ export class Cursor {
     }
 
     get head() {
-        return Math.max(this.next, this.log.start);
+        let head = Math.max(this.next, this.log.start);
+        while (this.aside.includes(head)) head++;
+        return head;
+    }
+
+    /* `next`, behind the set-aside messages that are next. */
+    get settledEnd() {
+        return this.head > Math.max(this.next, this.log.start) ? this.head : this.next;
+    }
+
+    /* The number of set-aside messages between the head and an offset. */
+    asideBefore(end) {
+        return this.aside.filter((offset) => offset > this.head && offset < end).length;
+    }
+
+    passAside() {
+        if (this.liveLease || this.settledEnd === this.next) return;
+        this.queue.saw('set aside: passed');
+        this.next = this.settledEnd;
+        this.hasPassedAside = true;
     }
 
     get liveLease() {
@@ -80,6 +102,8 @@ export class Cursor {
         const { batch: size, autoAck, leaseSeconds = this.flow.options.leaseTime } = parameters;
         this.queue.saw(`pop: ${this.heldState}`);
         if (this.heldState !== 'ready') return null;
+        this.passAside();
+        this.hasPassedAside = false;
         const from = this.head;
         this.expired = autoAck ? [] : [...this.expired, this.batch].filter((batch) => batch?.end > from);
         if (autoAck) this.expiries = NO_EXPIRIES; // it takes no lease that could expire
@@ -92,7 +116,9 @@ export class Cursor {
         if (singly && size > 1) this.queue.saw('maxDeliveries: single delivery');
         const isJobRetry = this.isOfJobQueue && this.failures.count > 0 && this.failures.offset === from;
         const isIsolated = this.isolated?.from <= from && from < this.isolated?.end;
-        const wanted = this.log.messages.slice(from, from + (singly || isJobRetry || isIsolated ? 1 : size));
+        const end = Math.min(from + (singly || isJobRetry || isIsolated ? 1 : size), ...this.aside.filter((offset) => offset > from));
+        if (this.aside.includes(end)) this.queue.saw('set aside: batch cut');
+        const wanted = this.log.messages.slice(from, end);
         const messages = wanted.slice(0, this.flow.room);
         if (messages.length < wanted.length) this.queue.saw('rateLimit: batch cut');
         const repeat = autoAck ? -1 : messages.findIndex(({ id, offset }) => this.log.copies(id, from, offset).length > 0);
@@ -145,6 +171,9 @@ export class Cursor {
 
     /* A seek, a position, a clear or a dead letter by request. */
     moveTo(next) {
+        this.aside = this.aside.filter((offset) => offset >= Math.max(this.head, next));
+        if (this.aside.length > 0) this.queue.saw('set aside: kept by a move');
+        this.hasPassedAside = false;
         this.#finish(next);
         this.expiries = NO_EXPIRIES;
         this.expired = [];
@@ -211,6 +240,14 @@ export class Cursor {
     deadLetterHead() {
         this.queue.deadLetters.add(this, this.head);
         this.moveTo(this.head + 1);
+    }
+
+    /* The same for the failing message behind the head. Those before it stay open. */
+    setAside(offset) {
+        this.queue.deadLetters.add(this, offset);
+        this.moveTo(this.settledEnd);
+        this.aside = [...this.aside, offset];
+        if (this.aside.length > 1) this.queue.saw('set aside: a second message');
     }
 
     /* The next message inherits neither the retries nor the pause of one that was deleted unconsumed. */

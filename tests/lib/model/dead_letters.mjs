@@ -43,6 +43,7 @@ export class DeadLetters {
         const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds, retentionBytes } = this.queue.options;
         if (maxWaitTimeSeconds > 0 || (retentionEnabled && (retentionSeconds > 0 || retentionBytes > 0))) return false;
         const { cursor, message } = letter;
-        return cursor.log.messages.slice(Math.max(cursor.head, message.offset + 1)).some(({ original }) => original === originalOf(letter));
+        return cursor.log.messages.slice(Math.max(cursor.head, message.offset + 1)).some(({ original, offset }) => (
+            original === originalOf(letter) && !cursor.aside.includes(offset)));
     }
 }

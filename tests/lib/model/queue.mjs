@@ -83,7 +83,8 @@ export class QueueModel {
         const counts = { cleared: 0, skipped: 0, redelivered: 0 };
         for (const log of logs) {
             counts.cleared += log.end - log.start;
-            counts.skipped += Math.max(0, ...this.cursorsOn(log).map(({ head }) => log.end - head));
+            counts.skipped += log.messages.filter(({ offset }) => (
+                this.cursorsOn(log).some(({ head, aside }) => offset >= head && !aside.includes(offset)))).length;
             log.start = log.emptiedAt = log.end;
             for (const cursor of this.cursorsOn(log)) cursor.moveTo(log.end);
         }
@@ -94,14 +95,17 @@ export class QueueModel {
     removeGroup(flow) {
         const cursors = this.cursorsOf(flow.group);
         const counts = countMoves(cursors, ({ log }) => log.start);
-        for (const cursor of cursors) cursor.startAnew();
+        for (const cursor of cursors) {
+            counts.redelivered += cursor.asideBefore(Infinity);
+            cursor.startAnew();
+        }
         Object.assign(flow, { spent: [], expiredUnread: 0, own: {} });
         return counts;
     }
 
     /* The messages that the cursor's group has yet to finish. */
-    pendingOf({ head, log }) {
-        return Math.max(log.end - head, 0);
+    pendingOf(cursor) {
+        return Math.max(cursor.log.end - cursor.head, 0) - cursor.asideBefore(Infinity);
     }
 
     pass(seconds) {
@@ -124,7 +128,7 @@ export class QueueModel {
     }
 
     applyRetention() {
-        for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(({ next }) => next)));
+        for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(({ settledEnd }) => settledEnd)));
         for (const cursor of this.cursors) cursor.forgetDeletedFailure();
     }
 }

@@ -1,7 +1,7 @@
 // Which messages the ids of an ack mean. An id may stand at several offsets; in doubt, redelivery is preferred to loss.
 //
 // marks: [{id, status, at}], where `at` is the offset that the ack gives, if any. It always fits.
-// view:  {log, next, openEnd, deliveredEnd, batch, retries, withLease}. Messages from next to openEnd can be settled.
+// view:  {log, next, openEnd, deliveredEnd, batch, aside, retries, withLease}. Messages from next to openEnd can be settled, unless they are aside.
 
 const NACKS = ['dlq', 'failed', 'retry']; // by precedence at one offset
 const LOOKBACK = 1000; // settled messages that an ack without a lease id may be a repeat for
@@ -13,15 +13,17 @@ export const means = ({ at }, offset) => at === undefined || at === offset;
 
 /* Returns the marks with their `offset` (if open) and `settled`, the deciding nack, and the position that the completions reach. */
 export function resolve(view, marks) {
-    const { log, next, openEnd } = view;
+    const { log, next, openEnd, aside } = view;
     const found = marks.map((mark) => ({ ...mark, offset: log.copies(mark.id, next, openEnd).find((offset) => means(mark, offset)) }));
-    const open = withoutRepeats(view, found);
+    const isAside = ({ offset }) => aside.includes(offset);
+    if (found.some(isAside)) log.queue.saw('set aside: named by an ack');
+    const open = withoutRepeats(view, found.map((mark) => (isAside(mark) ? { ...mark, offset: undefined } : mark)));
     const [nack] = open.filter((mark) => !isCompleted(mark))
         .sort((a, b) => a.offset - b.offset || NACKS.indexOf(a.status) - NACKS.indexOf(b.status));
     const limit = nack?.offset ?? Infinity;
     const completed = open.filter((mark) => isCompleted(mark) && mark.offset < limit);
     return {
-        marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: log.copies(mark.id, 0, next).some((offset) => means(mark, offset)) })),
+        marks: found.map((mark) => (open.includes(mark) ? mark : { ...mark, offset: undefined, settled: isAside(mark) || log.copies(mark.id, 0, next).some((offset) => means(mark, offset)) })),
         nack,
         next: after(view, completed),
     };

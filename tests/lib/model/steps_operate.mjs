@@ -8,7 +8,7 @@ import { GROUPS } from './tenant.mjs';
 const DIAGNOSES = ['crash_loop', 'duplicate_step'];
 const READY_STATES = ['lease_expired', 'retrying', 'waiting', ...DIAGNOSES];
 
-const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
+export const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
 const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body ?? 'expired'}`;
 const listedText = ({ consumerGroup, partition, transactionId, data, payloadExpired }) => (
     `${consumerGroup}/${partition} ${transactionId} ${payloadExpired ? 'expired' : data}`);
@@ -18,7 +18,7 @@ export async function fetchFrom(t, log, offset) {
 }
 
 /* Compares the members that the model knows, which include the counts of an action that moves cursors. */
-function expectCounts(t, action, detail, answer, expected) {
+export function expectCounts(t, action, detail, answer, expected) {
     t.expect(`${action} ${detail}`, Object.fromEntries(Object.keys(expected).map((name) => [name, answer[name]])), expected);
     for (const name of ['skipped', 'redelivered']) if (expected[name] > 0) t.model.saw(`${action}: ${name}`);
 }
@@ -135,8 +135,8 @@ function stateOf(t, { consumerGroup, partition, state, leasedUntil }) {
 export async function expectBacklogs(t) {
     const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
     const behind = t.model.cursors.filter(({ head, log }) => head < log.end);
-    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset} ${stateOf(t, p)}`).sort(),
-        behind.map(({ name, head, heldState }) => `${name}@${head} ${heldState}`).sort());
+    t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset}+${p.pending} ${stateOf(t, p)}`).sort(),
+        behind.map((cursor) => `${cursor.name}@${cursor.head}+${t.model.pendingOf(cursor)} ${cursor.heldState}`).sort());
     for (const { heldState } of behind) t.model.saw(`why: ${heldState}`);
 }
 

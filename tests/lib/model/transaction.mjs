@@ -19,6 +19,9 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     const named = [...requiredLeases, ...acks.map(({ lease }) => lease).filter(Boolean)];
     const onlyAcks = pushes.length === 0 && positions.length === 0 && !increments;
     const raced = [...acks, ...positions].some(({ cursor }) => isRaced(queue, named, cursor));
+    if (named.length > 0 && [...acks, ...positions].some(({ cursor }) => cursor.hasPassedAside || cursor.settledEnd > cursor.next)) {
+        throw new Unspecified('a cursor that an empty pop may have moved past a set-aside message');
+    }
     const undo = queue.savepoint();
     const results = [];
     const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks, results);
@@ -30,7 +33,10 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     }
     if (raced) throw new Unspecified('the order of concurrent pops, or the end of a pause');
     queue.push(pushes);
-    for (const { cursor, offset } of positions) cursor.moveTo(offset ?? cursor.log.start);
+    for (const { cursor, offset } of positions) {
+        cursor.moveTo(offset ?? cursor.log.start);
+        if (offset === null) cursor.aside = [];
+    }
     if (increments) queue.counter++;
     queue.saw(`transaction: committed ${positions.length > 0 ? 'positions ' : ''}${named.length > 0 ? 'under' : 'without'} a lease`);
     if (results.some(({ redelivers }) => redelivers)) queue.saw('transaction: completion after a nack');

@@ -3,7 +3,7 @@
 /* The cursors that have not finished the messages before an offset, each with its count, the furthest behind first. */
 function unfinishedOf(model, log, beforeOffset) {
     return model.cursorsOn(log)
-        .map((cursor) => ({ cursor, messages: beforeOffset - cursor.head }))
+        .map((cursor) => ({ cursor, messages: beforeOffset - cursor.head - cursor.asideBefore(beforeOffset) }))
         .filter(({ messages }) => messages > 0)
         .sort((a, b) => b.messages - a.messages);
 }
