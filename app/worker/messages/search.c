@@ -136,12 +136,12 @@ static void search_bind(const struct search_call *call, const struct search_plac
 
 static void search_bind_hash_and_bytes(const struct search_scan *scan, struct pg_params *params)
 {
-    if (search_criteria_have_hash(&scan->criteria)) {
-        struct txn_hash hash = txn_hash_of(scan->criteria.transaction_id);
-        pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
-    } else {
+    struct txn_hash hashes[SEARCH_MAX_HASHES];
+    size_t count = search_criteria_hashes(&scan->criteria, hashes);
+    if (count > 0)
+        pg_param_bytea(params, (struct slice){(const char *)hashes, count * sizeof *hashes});
+    else
         pg_param_null(params);
-    }
     bool has_room = search_scan_can_continue(scan);
     pg_param_int4(params, has_room ? SEARCH_STEP_BYTES - (int32_t)scan->unpacked_bytes : 0);
 }

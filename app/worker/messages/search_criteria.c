@@ -38,10 +38,15 @@ bool search_criteria_read(struct slice query, struct arena *arena, struct search
     return true;
 }
 
-bool search_criteria_have_hash(const struct search_criteria *criteria)
+size_t search_criteria_hashes(const struct search_criteria *criteria,
+                              struct txn_hash out[static SEARCH_MAX_HASHES])
 {
-    struct slice wanted = criteria->transaction_id;
-    return wanted.n > 0 && slice_trim(wanted).n == wanted.n && !criteria->has_message_id;
+    struct slice wanted = criteria->transaction_id, trimmed = slice_trim(wanted);
+    if (wanted.n == 0 || criteria->has_message_id)
+        return 0;
+    out[0] = txn_hash_of(wanted);
+    out[1] = txn_hash_of(trimmed);
+    return trimmed.n < wanted.n ? 2 : 1;
 }
 
 static bool transaction_id_matches(struct slice wanted, struct slice id)

@@ -3,6 +3,7 @@
 #ifndef WORKER_SEARCH_CRITERIA_H
 #define WORKER_SEARCH_CRITERIA_H
 
+#include "log/txn_hash.h"
 #include "worker/core/worker.h"
 
 /* An empty or NULL member matches every message. */
@@ -20,8 +21,12 @@ struct search_criteria {
 [[nodiscard]] bool search_criteria_read(struct slice query, struct arena *arena,
                                         struct search_criteria *out, struct err *err);
 
-/* Whether the hash of transaction_id can rule messages out. */
-bool search_criteria_have_hash(const struct search_criteria *criteria);
+enum { SEARCH_MAX_HASHES = 2 };
+
+/* Writes the hashes of the transaction ids that match, and returns how many. 0 = hashes rule no
+ * message out, as for a message id, which has none. */
+size_t search_criteria_hashes(const struct search_criteria *criteria,
+                              struct txn_hash out[static SEARCH_MAX_HASHES]);
 
 enum search_verdict {
     SEARCH_MISS,

@@ -3,7 +3,7 @@
 --
 -- Parameters: p_log_start  of the partition
 --             p_below      only what starts below this offset
---             p_hash       of the transaction id that is wanted; NULL = any
+--             p_hash       of the transaction id that is wanted, and perhaps of another; NULL = any
 --             p_group_ids  the groups whose replays are wanted
 -- Returns:    failed_at    NULL for a segment of the log; for a replay, when that began
 --             is_replay    blob is the segment of a replay
@@ -11,7 +11,7 @@
 --             includes.
 --             created_at   NULL if the segment was gone when the dead letter was filed
 --             blob         the segment, or the dead letter's payload
---             ruled_out    the segment's stored hashes do not include p_hash, and it holds no
+--             ruled_out    the segment's stored hashes include none of p_hash, and it holds no
 --                          replayed copy, which is also found by its original's id
 --             bytes        what it takes to search it: the unpacked messages, or else the hashes
 -- Algorithm:  as search_partitions_v1.
@@ -51,7 +51,8 @@ as $$
                false as is_replay
         from queen.log_segments segment
         left join lateral (
-            select position(p_hash in hash_row.hashes) = 0
+            select position(substr(p_hash, 1, 16) in hash_row.hashes) = 0
+                   and (length(p_hash) = 16 or position(substr(p_hash, 17) in hash_row.hashes) = 0)
                    and (
                        select dlq_copies."offset"
                        from queen.dlq_copies

@@ -90,7 +90,7 @@ begin
                 -- 3. Pass over a timer that does not match the partition, the times or the hash.
                 continue when p_partition not in ('', v_timer.partition);
                 continue when v_timer.created_at < p_from or v_timer.created_at > p_to;
-                if v_timer.hash <> p_hash then
+                if position(v_timer.hash in p_hash) = 0 then
                     passed := passed + 1;
                     continue;
                 end if;
