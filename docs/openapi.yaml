@@ -3089,10 +3089,10 @@ paths:
         | `completed` | The group has acked it, or set a position past it. |
         | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. |
         | `cancelled` | The job or its retry was cancelled for the group. |
-        | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. |
+        | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. Or it dropped the message, or its dead letter was deleted. |
 
-        A message also shows as `completed` if it was dropped or conflated, or if its dead letter was deleted or replayed. So can one that retention removed
-        unread. A cursor remembers the last eight ranges that seeks and clears skipped, until a position moves it; older skips can show as `completed` too.
+        A message also shows as `completed` if it was conflated, or if its dead letter was replayed. So can one that retention removed
+        unread. A cursor remembers the last eight ranges that seeks and clears skipped, until a position moves it, and the last 32 that it dropped; older ones can show as `completed` too.
       tags: [Messages and dead letters]
       x-access: read
       parameters:
@@ -3328,7 +3328,7 @@ paths:
       summary: Dead-letter the next or the failing message of a group
       description: |
         This takes the next unleased message of the body's `consumerGroup`, or any of its unfinished jobs and retries that is not running. Without a group, it is refused on a queue that only named groups consume.
-        It also takes the message that `why` gives as `failing`. The group still receives those before it, in order, and counts it as pending until it gets there.
+        It also takes the message that `why` gives as `failing`. The group still receives those before it, in order.
         With `"endLease":true`, which needs the admin role, it ends a live lease and dead-letters the message in one transaction. A refused request ends no lease.
       tags: [Messages and dead letters]
       x-access: read-write

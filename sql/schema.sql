@@ -421,6 +421,7 @@ create table queen.log_consumers (
     renewed_at timestamptz,                          -- the last renewal by request, which may be of an earlier lease
     completed bigint not null default 0,             -- messages that its moves have completed (functions/status/README.md)
     set_aside int8multirange,                        -- dead letters by request ahead of committed
+    given_up int8multirange,                         -- the last messages that it dropped, or whose dead letters were deleted
     primary key (partition_id, consumer_group, generation)
 );
 

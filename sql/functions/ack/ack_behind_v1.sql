@@ -4,7 +4,7 @@
 -- Parameters: p_cursor  locked, as it was before the ack; p_head  the offset of that message
 --             p_keys, p_statuses, p_offsets, p_names  aligned, as of log_ack_resolve_v1
 -- Returns:    {"upto":the last offset that is settled,"letters":[{"off","hash","retries"}],
---             "dropped":how many are}; NULL = the cursor stops behind the head
+--             "dropped":the offsets of those that are}; NULL = the cursor stops behind the head
 -- Algorithm:  it stops before a message that comes again. Under a live lease, a completion stands
 --             for the messages before it. It stops before any other message without a status.
 -- Tables:     those of log_passed_range_add_v1
@@ -52,7 +52,7 @@ begin
     )
     select max(off) as upto,
            bool_or(after_gap) as passes_unnamed,
-           count(*) filter (where status = 'failed' and not c_keeps) as dropped,
+           jsonb_agg(off) filter (where status = 'failed' and not c_keeps) as dropped,
            jsonb_agg(
                jsonb_build_object('off', off, 'hash', encode(key, 'hex'), 'retries', retries)
                order by off)
@@ -73,6 +73,6 @@ begin
     return jsonb_build_object(
         'upto', v_settled.upto,
         'letters', coalesce(v_settled.letters, '[]'),
-        'dropped', v_settled.dropped);
+        'dropped', coalesce(v_settled.dropped, '[]'));
 end
 $$;

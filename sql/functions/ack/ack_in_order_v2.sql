@@ -139,6 +139,10 @@ begin
                 then coalesce(p_errors ->> (p_signal.hashes ->> 0), p_errors ->> '')
         end,
         p_now, v_pause);
+    if p_signal.status = 'dropped' then
+        perform queen.given_up_add_v1(
+            p_row.partition_id, p_row.consumer_group, array[p_signal.offset]);
+    end if;
     if p_queue.lease_scope = 'message'
         and (p_signal.status = 'failed' or v_pause > '0')
         and not p_row.lease_conflated

@@ -165,6 +165,7 @@ begin
             last_change = nextval('queen.log_cursor_changes'),
             (skips) = (select * from queen.cursor_skips_v1(row(consumer.*), seek.target)),
             last_error = null,
+            given_up = queen.cursor_given_up_v1(row(consumer.*), seek.target),
             set_aside = queen.set_aside_above_v1(
                 consumer.set_aside, greatest(consumer.committed, seek.target)),
             consumption = queen.cursor_consumption_v1(row(consumer.*), v_now),

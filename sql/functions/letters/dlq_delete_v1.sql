@@ -5,9 +5,11 @@
 -- Returns:    how many it has deleted
 -- Algorithm:  no row is needed if the message is gone, if the group has another dead letter of it,
 --             or if the letter is rewound.
+--             An ordered cursor notes the message as given up, unless a replay stands for it, or a
+--             seek may have delivered it again.
 -- Tables:     log_dlq (delete), log_jobs (insert, update), log_consumers (update), queues,
---             log_groups, those of job_position_v1 (read)
--- Locks, in order: the dead letters; their cancelled rows; cursors without a floor SKIP LOCKED
+--             log_groups, those of job_position_v1 (read) and given_up_add_v1
+-- Locks, in order: the dead letters; their cancelled rows; cursors SKIP LOCKED
 create or replace function queen.dlq_delete_v1(p_ids uuid[], p_reason text)
 returns bigint
 language plpgsql
@@ -25,17 +27,26 @@ begin
             delete from queen.log_dlq d
             where d.id = any (p_ids) and queen.storage_pace_v1(pg_column_size(d.payload))
             returning d.queue_id, d.partition_id, d.consumer_group, d."offset", d.error,
-                      d.retry_count, d.attempts, d.rewound_for, d.lease_id
+                      d.retry_count, d.attempts, d.rewound_for, d.lease_id, d.failed_at
         )
         select d.queue_id, d.partition_id, d.consumer_group,
                array_agg(case when d.rewound_for is null then d."offset" end) as offsets,
                array_agg(d.error) as errors,
                array_agg(d.lease_id) as leases,
+               array_agg(d.failed_at) as times,
                array_agg(coalesce(d.attempts, d.retry_count + 1)) as attempts
         from gone d
         group by d.queue_id, d.partition_id, d.consumer_group
     loop
         v_total := v_total + cardinality(v_letters.offsets);
+        if p_reason <> 'replayed' and not queen.job_partition_is_v1(v_letters.partition_id) then
+            perform queen.given_up_add_v1(
+                v_letters.partition_id, v_letters.consumer_group, array_agg(letter.off))
+            from queen.log_group_v1(v_letters.queue_id, v_letters.consumer_group) as reader,
+                 unnest(v_letters.offsets, v_letters.times) as letter (off, failed_at)
+            where (reader.sought_at > letter.failed_at) is not true
+            having count(*) > 0;
+        end if;
         select g.*
         into v_group
         from queen.queues q, queen.log_group_v1(q.id, v_letters.consumer_group) as g

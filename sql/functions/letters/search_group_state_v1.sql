@@ -33,7 +33,7 @@ as $$
                      and p_cursor.attempt_count > 0))
             then 'retrying'
         when s.status <> 'completed' then s.status
-        when p_cursor.skips @> p_offset then 'skipped'
+        when p_cursor.skips @> p_offset or p_cursor.given_up @> p_offset then 'skipped'
         when p_cursor.generation > s.consumed / 32 and p_cursor.jobs_floor is null then 'completed'
         when s.consumed = 0 or (p_too_early and p_offset <= p_committed - s.consumed) then 'skipped'
         else 'completed'

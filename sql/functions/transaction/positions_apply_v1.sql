@@ -60,6 +60,7 @@ begin
                 position_metadata = case when r.next_offset is not null then r.metadata end,
                 last_error = null,
                 skips = null,
+                given_up = queen.cursor_given_up_v1(row(c.*), coalesce(r.next_offset - 1, -1)),
                 set_aside = case
                     when r.next_offset is not null
                         then queen.set_aside_above_v1(

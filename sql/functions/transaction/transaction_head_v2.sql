@@ -17,8 +17,10 @@ declare
     c_head constant bigint := p_answer ->> 'off';
     c_upto constant bigint := p_answer -> 'behind' ->> 'upto';
     v_letters jsonb := coalesce(p_answer -> 'behind' -> 'letters', '[]');
-    c_failed constant int :=
-        jsonb_array_length(v_letters) + (p_answer -> 'behind' -> 'dropped')::int;
+    c_dropped constant bigint[] := array(
+        select jsonb_array_elements(p_answer -> 'behind' -> 'dropped')::bigint
+    );
+    c_failed constant int := jsonb_array_length(v_letters) + cardinality(c_dropped);
     v_missing jsonb;
     v_found int[]; -- places in p_snapshots, by offset
     v_retries int[];
@@ -69,7 +71,7 @@ begin
     if c_upto is not null then
         insert into queen.log_failures
         select p_ack.partition_id
-        from generate_series(1, (p_answer -> 'behind' -> 'dropped')::int);
+        from unnest(c_dropped);
         insert into queen.count_changes (group_id, failed)
         select reader.id, c_failed
         from queen.log_catalog_v1(p_ack.partition_id) as catalog,
@@ -87,6 +89,8 @@ begin
                   from queen.log_cursor_row_v1(p_ack.partition_id, p_ack.consumer_group)
                       as cursor_row
               );
+        perform queen.given_up_add_v1(p_ack.partition_id, p_ack.consumer_group, c_dropped)
+        where c_dropped <> '{}';
     end if;
     return '[]';
 end

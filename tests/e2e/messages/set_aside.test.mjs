@@ -171,6 +171,8 @@ describe('setting aside a message that fails in the middle of its batch', () => 
         await c.queen.request('DELETE', `/api/v1/messages/${partitionId}/m4`);
         const state = async () => (await c.queen.get(`/api/v1/messages/${partitionId}/m4`)).json.consumerGroups[0].state;
         assert.equal(await state(), 'skipped');
+        await drain(queue);
+        assert.equal(await state(), 'skipped');
     });
 
     it('passes the older messages of a group that conflates', async () => {

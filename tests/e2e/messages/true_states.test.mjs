@@ -25,6 +25,45 @@ describe('the state of a message', () => {
             [['buries', false, 'dead_letter'], ['completes', true, undefined], ['fails', false, 'retrying'], ['seeks', false, 'skipped']]);
     });
 
+    const stateOf = async (partitionId, transactionId) => (await detail({ partitionId, transactionId })).json.consumerGroups.map(({ consumed, state }) => state ?? consumed)[0];
+    const purge = (queue) => c.queen.request('DELETE', `/api/v1/dlq${query({ queue })}`);
+    const rewind = (queue) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2020-01-01T00:00:00Z' });
+    const DROPS = { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false };
+
+    for (const [event, options, giveUp] of [
+        ['its dead letter is purged', { retryLimit: 0 }, (batch, queue) => batch.ack([['a', 'completed'], ['b', 'failed']]).then(() => purge(queue))],
+        ['an ack drops it', DROPS, (batch) => batch.ack([['a', 'completed'], ['b', 'failed']])],
+        ['a transaction drops it behind a dead letter', DROPS, ({ messages }) => c.queen.post('/api/v1/transaction', {
+            operations: messages.map(({ transactionId, partitionId, leaseId }, i) => (
+                { type: 'ack', transactionId, partitionId, leaseId, consumerGroup: 'g', status: ['completed', 'failed', 'failed'][i] })),
+        })],
+    ]) {
+        it(`is skipped after ${event}, until the group consumes it`, async () => {
+            const queue = unique(), ids = ['a', 'b', 'c'];
+            await c.queen.configure(queue, options);
+            await c.queen.push(queue, ids);
+            const batch = await c.queen.take(queue, ids, group('g'));
+            const states = () => Promise.all(ids.map((id) => stateOf(batch.partitionId, id)));
+            await giveUp(batch, queue);
+            assert.deepEqual(await states(), [true, 'skipped', event.includes('transaction') ? 'skipped' : false]);
+            assert.equal((await search(c.queen, { queue, transactionId: 'b' })).messages[0].groups[0].state, 'skipped');
+            await rewind(queue);
+            await (await c.queen.take(queue, ids, group('g'))).complete();
+            assert.deepEqual(await states(), [true, true, true]);
+        });
+    }
+
+    it('stays consumed if its dead letter is purged after a seek has delivered it again', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        await (await c.queen.take(queue, ['a'], group('g'))).ack([['a', 'dlq']]);
+        await rewind(queue);
+        const batch = await c.queen.take(queue, ['a'], group('g'));
+        await batch.complete();
+        await purge(queue);
+        assert.equal(await stateOf(batch.partitionId, 'a'), true);
+    });
+
     it('is retrying while it waits for a retry in order', async () => {
         const queue = unique(), ids = ['a', 'b', 'c'];
         await c.queen.push(queue, ids);
@@ -67,6 +106,14 @@ describe('the state of a message', () => {
             });
         }
     }
+
+    it('is found by an id with spaces around it without opening other segments', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a']);
+        for (const transactionId of ['b', 'c', 'd']) await c.queen.pushItems([{ queue, transactionId, payload: 'x'.repeat(3 << 20) }]);
+        const [exact, padded] = [await search(c.queen, { queue, transactionId: 'a' }), await search(c.queen, { queue, transactionId: ' a ' })];
+        assert.deepEqual([padded.ids, padded.steps.length], [['a'], exact.steps.length]);
+    });
 
     it('is found by its message id, and by an id with spaces around it', async () => {
         const queue = unique();
