@@ -17,6 +17,12 @@ const DEAD_IN_G = [
     { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'dlq' }], consumerGroup: 'g' },
 ];
 
+const FAILED_SECOND = [
+    { do: 'push', items: [{ queue: 'q', id: 'a' }, { queue: 'q', id: 'b' }] },
+    { do: 'pop', queue: 'q' },
+    { do: 'ack', acks: [{ queue: 'q', id: 'b', status: 'failed' }] },
+];
+
 /** SQL for the option that the answers about a job queue had. @param {string} profile */
 const enforceOf = (profile) => `case when ${profile} = 'jobs' then jsonb '{"enforce": ["retryDelay", "maxSize", "priority"]}' else '{}' end`;
 
@@ -69,6 +75,61 @@ export const ADMITTED = [
             { do: 'pop', queue: 'q', consumerGroup: 'g' },
         ],
         patches: [['dlq_retry_step_v1', /or not queen.dlq_group_will_get_v1/, 'or true or queen.dlq_group_will_get_v1']],
+    },
+    {
+        changelog: 'has the status `retrying` instead of `pending`',
+        example: [...FAILED_SECOND, { do: 'listMessages', queue: 'q' }],
+        patches: [['message_status_v1', /p_offset = any \(p_retrying\)/, 'false']],
+    },
+    {
+        changelog: '`consumed` is false for a group that skipped it',
+        example: [...DEAD_IN_G, { do: 'showMessage', message: { queue: 'q', id: 'a' } }],
+        patches: [
+            ['message_detail_v1', /'consumed', t.state = 'completed'/, "'consumed', coalesce(queen.job_state_v1(j, now()) = 'completed', c.committed >= s.off)"],
+            ['message_detail_v1', /then 'dead_letter'/, "then coalesce(queen.job_state_v1(j, now()), 'dead_letter')"],
+        ],
+    },
+    {
+        changelog: 'answers from its dead letter instead of with 404',
+        example: [...DEAD_IN_G, { do: 'clear', queue: 'q' }, { do: 'showMessage', message: { queue: 'q', id: 'a', consumerGroup: 'g' } }],
+        patches: [
+            ['message_detail_v1', /dlq_of_address_v1\(p.id, p_txn\)/, 'dlq_of_address_v1(p.id, null)'],
+            ['message_detail_v1', /\(e.transaction_id = p_txn\) is true/, 'false'],
+        ],
+    },
+    {
+        changelog: 'may be the failing message in the middle of a batch',
+        example: [...FAILED_SECOND, { do: 'setAside', message: { queue: 'q', id: 'b' } }],
+        patches: [['message_dead_letter_v3', /p_off > v_next and p_off = queen/, 'false and p_off = queen']],
+    },
+    {
+        changelog: "without an `error` keeps the consumer's",
+        example: [
+            ...FAILED_SECOND.slice(0, 2),
+            { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'failed', error: 'declined' }] },
+            { do: 'setAside', message: { queue: 'q', id: 'a' } },
+            { do: 'listDead', queue: 'q' },
+        ],
+        patches: [['message_dead_letter_v3', /nullif\(p_error, ''\),/, "nullif(p_error, ''), 'Moved to the dead-letter queue by request',"]],
+    },
+    {
+        changelog: 'includes the leased messages',
+        example: [...FAILED_SECOND.slice(0, 2), { do: 'seek', queue: 'q', consumerGroup: '__QUEUE_MODE__', timestamp: '-1.5h', dryRun: true }],
+        patches: [
+            ['group_seek_preview_v1', /\+ queen.lease_messages_v1/, '+ 0 * queen.lease_messages_v1'],
+            ['jobs_move_v1', / and not r.is_running/, ''],
+        ],
+    },
+    {
+        changelog: 'holds only deleted messages',
+        example: [
+            { do: 'configure', queue: 'q', options: { leaseTime: 9000, maxWaitTimeSeconds: 1800 } },
+            ...FAILED_SECOND.slice(0, 2),
+            { do: 'pass', hours: 1 },
+            { do: 'push', items: [{ queue: 'q', id: 'c' }] },
+            { do: 'depth', queue: 'q' },
+        ],
+        patches: [['partition_load_v2', /when cursors.holds_deleted or [^\n]* then 0/, 'when false then 0']],
     },
     {
         changelog: '`ack_rejected` is now `rejected_ack`',

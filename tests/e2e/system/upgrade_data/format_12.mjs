@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../../../lib/queen.mjs';
 import { copies, idsByPartition, placeOf, pushEvents } from '../../../lib/readers.mjs';
-import { get, post, queen, WAIT } from './client.mjs';
+import { deadLetters, get, post, queen, WAIT } from './client.mjs';
 
 const ackOf = ({ transactionId, partitionId, leaseId }, more) => ({ transactionId, partitionId, leaseId, status: 'completed', ...more });
 const pop = async (queue) => (await queen.pop(queue, { batch: 10, wait: true, timeout: WAIT.waitMs })).json.messages;
@@ -122,6 +122,20 @@ export const FORMAT_12 = {
             for (const offset of [0, 1, 2]) {
                 const batch = await pop('shared.nacked');
                 assert.deepEqual(batch.map((message) => message.offset), [offset]);
+                await post('/api/v1/ack', ackOf(batch[0]));
+            }
+        };
+    },
+
+    async 'the failure of a message in the middle of its batch, for a dead letter by request'() {
+        const [, failing] = await leased('failing.second', 'abc');
+        await post('/api/v1/ack', ackOf(failing, { status: 'failed', error: 'declined' }));
+        return async () => {
+            await post(`/api/v1/messages/${failing.partitionId}/b/dlq`, {});
+            assert.deepEqual((await deadLetters('failing.second')).map(({ errorMessage }) => errorMessage), ['declined']);
+            for (const id of ['a', 'c']) {
+                const batch = await pop('failing.second');
+                assert.deepEqual(batch.map(({ transactionId }) => transactionId), [id]);
                 await post('/api/v1/ack', ackOf(batch[0]));
             }
         };

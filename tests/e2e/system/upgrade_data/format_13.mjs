@@ -1,7 +1,7 @@
 // What 2.0.0 is the first to store.
 import assert from 'node:assert/strict';
 import { FilteredGroup } from '../../../lib/filters.mjs';
-import { deadLetters, post, queen, WAIT } from './client.mjs';
+import { deadLetters, get, post, queen, take, WAIT } from './client.mjs';
 
 export const FORMAT_13 = {
     async 'a filtered group with its condition, its copies and a dead letter'() {
@@ -15,6 +15,20 @@ export const FORMAT_13 = {
             await group().take(['y4'], { ...wait, where: undefined, autoAck: true });
             await group().push(['n5', 'y6']);
             await group().take(['y6'], wait);
+        };
+    },
+
+    async 'a message that is set aside ahead of its cursor, and one that was dropped'() {
+        const queue = 'set.aside';
+        await queen.configure(queue, { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false });
+        await queen.push(queue, ['dropped', 'a', 'aside', 'b']);
+        await (await take(queue, ['dropped'])).ack([['dropped', 'failed']]);
+        const batch = await take(queue, ['a', 'aside', 'b']);
+        await batch.ack([['aside', 'retry', 'declined']]);
+        await post(`/api/v1/messages/${batch.partitionId}/aside/dlq`, {});
+        return async () => {
+            for (const id of ['a', 'b']) await (await take(queue, [id], { batch: 10 })).complete();
+            assert.equal((await get(`/api/v1/messages/${batch.partitionId}/dropped`)).consumerGroups[0].state, 'skipped');
         };
     },
 };
