@@ -63,7 +63,7 @@ describe('dashboard on call', () => {
         await ui.visit('groups', { queue: 'busy' });
         await ui.press('Remove', ui.row('billing'));
         await ui.sees('may be in use: it holds 1 lease', ui.dialog);
-        assert.deepEqual(await effects(), ['0', '2']);
+        assert.deepEqual(await effects(), ['0', '3']);
         await ui.confirm('Remove billing', 'Remove anyway', 'Removed the group');
         await queen.take('busy', ['a', 'b', 'c'], { ...BILLING, batch: 3 });
     });

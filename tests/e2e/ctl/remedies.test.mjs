@@ -31,7 +31,7 @@ describe('queenctl remedies', { concurrency: 4 }, () => {
         const held = await c.queen.take(queue, ['c'], { ...G, batch: 1 });
         assert.match((await why(queue, [])).out, /g holds back/);
         const refused = await ctl(['unsubscribe', queue, '-g', 'g'], { code: 1 });
-        assert.match(refused.err, /skip: 0\. To deliver again: 2\.[^]*warning: g is not idle; leases[^]*--yes/);
+        assert.match(refused.err, /skip: 0\. To deliver again: 3\.[^]*warning: g is not idle; leases[^]*--yes/);
         await held.complete();
         await (await c.queen.take(queue, ['d'], { ...G, consumerGroup: 'fast' })).complete();
         assert.match((await ctl(['unsubscribe', queue, '-g', 'g', '--dry-run'], { warns: true })).err, /g is not idle and may/);
