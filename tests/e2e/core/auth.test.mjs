@@ -57,7 +57,7 @@ const RULES = [
     [/^GET \/api\/v1\/whoami$/, 'ANY_ROLE'],
     [/^POST \/api\/v1\/tokens$/, 'ANY_ROLE'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],
-    [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed)$/, 'READ'],
+    [/^GET |\/(kv\/list|state\/get|state\/partitions|fetch|fetch\/offsets|partitions\/changed|feed)$/, 'READ'],
     [/^POST .*\/(push|timers|definitions\/create)$/, 'WRITE'],
     [/./, 'READ_WRITE'],
 ];
