@@ -1,7 +1,8 @@
 // What 2.0.0 is the first to store.
 import assert from 'node:assert/strict';
+import { feedEntries, idsOf, pushTogether } from '../../../lib/feed.mjs';
 import { FilteredGroup } from '../../../lib/filters.mjs';
-import { deadLetters, get, post, queen, take, WAIT } from './client.mjs';
+import { assertKept, deadLetters, get, post, queen, succeeded, take, WAIT } from './client.mjs';
 
 export const FORMAT_13 = {
     async 'a filtered group with its condition, its copies and a dead letter'() {
@@ -29,6 +30,19 @@ export const FORMAT_13 = {
         return async () => {
             for (const id of ['a', 'b']) await (await take(queue, [id], { batch: 10 })).complete();
             assert.equal((await get(`/api/v1/messages/${batch.partitionId}/dropped`)).consumerGroups[0].state, 'skipped');
+        };
+    },
+
+    async 'the positions and times of the feed'() {
+        const read = () => feedEntries(queen, { queues: ['fed.*'] });
+        succeeded(await pushTogether(queen, ['a', 'b'].map((id) => ({ queue: `fed.${id}`, transactionId: id, payload: id }))));
+        const numbered = await read();
+        await queen.push('fed.a', ['c']);
+        return async () => {
+            await queen.push('fed.b', ['d']);
+            const entries = await read();
+            assert.equal(idsOf(entries), 'a b c d');
+            assertKept(entries.slice(0, 2), numbered);
         };
     },
 };
