@@ -1245,7 +1245,7 @@ create table queen.feed_states (
     writers jsonb not null default '{}'::jsonb,  -- the same for each writer that was open, by its key in feed_writers_v1
     walk_queue_id uuid,                          -- with the next column, where the walk goes on; NULL = there is none
     walk_partition_id uuid,
-    backlog_from timestamptz,                    -- the least head_at of its backlog; NULL = that is empty
+    backlog_from timestamptz,                    -- no head_at of its backlog is lower; NULL = that is empty
     primary key (tenant, generation)
 );
 

@@ -42,7 +42,7 @@ static const struct pg_statement vacuums[] = {
     VACUUM_OF(log_dlq),      VACUUM_OF(log_timers),         VACUUM_OF(kv),
     VACUUM_OF(outbox),       VACUUM_OF(ephemeral_messages), VACUUM_OF(message_traces),
     VACUUM_OF(stream_state), VACUUM_OF(schedules),          VACUUM_OF(job_attempts),
-    VACUUM_OF(flow_jobs),
+    VACUUM_OF(flow_jobs),    VACUUM_OF(feed_entries),
 };
 
 PG_STATEMENT(due_statement, "reclaim_due", "select queen.storage_vacuum_due_v1($1)", PG_TEXT_ARRAY);

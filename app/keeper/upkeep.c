@@ -28,6 +28,7 @@ struct upkeep_task {
      */
     uint64_t rest_ms;
     bool routine;              /* has work all the time, so only failures are logged */
+    bool needs_room;           /* adds rows: arguments[0] is 0 while the disk is full */
     _Atomic uint64_t *counter; /* NULL = none */
     const struct space *space;
     struct pg_periodic periodic;
@@ -47,7 +48,7 @@ struct upkeep {
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct upkeep_task *t = TABLE_OWNER(job, struct upkeep_task, periodic.job);
-    pg_param_int4(params, t->arguments[0]);
+    pg_param_int4(params, t->needs_room && t->space->full ? 0 : t->arguments[0]);
     pg_param_int4(params, t->arguments[1]);
 }
 
@@ -175,8 +176,9 @@ static void upkeep_add_feeds(struct upkeep *u, const struct settings *s)
     upkeep_add(u, (struct upkeep_task){.what = "steps of feeds",
                                        .statement = {.name = "feeds_step",
                                                      .sql = "select queen.feeds_step_v1($1, $2)"},
-                                       .arguments = {2000, 5},
+                                       .arguments = {1000, 20},
                                        .interval_ms = 2000,
+                                       .needs_room = true,
                                        .routine = true});
     upkeep_add(u, (struct upkeep_task){.what = "feed entries of deleted messages purged",
                                        .statement = {.name = "feed_purge",

@@ -56,7 +56,11 @@ select is(pg_temp.feed(4), pg_temp.feed(3), 'and gets the same positions');
 select is((select max(position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 150::bigint, 'one for each request');
 select is((select count(*) from queen.feed_backlog), 0::bigint, 'and leaves no backlog');
 
-select pg_temp.write(4, array['new' || n]) from generate_series(1, 30) as n \g /dev/null
+-- They were written long before the next step.
+select pg_temp.write(4, array['new' || n], array[1000 + n]) from generate_series(1, 30) as n \g /dev/null
+update queen.log_partitions set (last_write_at, last_created_at) = (select created_at, created_at from queen.log_segments where partition_id = id)
+where name like 'new%';
+update queen.feed_states set written_from = now() - interval '1 hour' where tenant = pg_temp.tenant(4);
 select pg_temp.catch_up(4, 2) \g /dev/null
 select is((select max(position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 180::bigint, 'more changed partitions than a step takes are all found');
 
@@ -65,6 +69,20 @@ update queen.feed_states set written_from = now() + interval '1 hour' where tena
 select queen.clock_step_record_v1(now() + interval '1 hour', now()), pg_temp.write(2, '{e}'), pg_temp.catch_up(2, 100) \g /dev/null
 select alike(pg_temp.feed(2), '% e0', 'a write after a step of the clock is found');
 delete from queen.clock_steps;
+
+-- Logical replication copies the state, but not the mark that it has from the old server's clock.
+savepoint copied;
+update queen.feed_states set written_from = '2100-01-01' where tenant = pg_temp.tenant(2);
+select needed as mark from queen.sequences_needed_v1(null) where sequence = 'queen.safe_time_mark'::regclass \gset
+rollback to copied;
+select is(to_timestamp(:mark / 1e6), '2100-01-01', 'a repair of the sequences raises the mark to it');
+
+-- The keeper.
+update queen.feed_states set stepped_at = now() - interval '1 hour', written_from = now();
+select is(queen.feeds_step_v1(0, 60000), 0::bigint, 'the keeper takes no step without room');
+select is(queen.feeds_step_v1(100, 60000), 3::bigint, 'otherwise one call takes a step of many feeds');
+update queen.feed_states set stepped_at = now() - interval '1 hour', written_from = clock_timestamp() + interval '2 s';
+select is(queen.feeds_step_v1(100, 60000), 0::bigint, 'and none while nothing is written');
 
 -- Costs, with ten times as many partitions and segments.
 create function pg_temp.cost(p_sql text) returns bigint language plpgsql as $$
@@ -106,6 +124,8 @@ select diag(small::text || large::text) from small, large;
 select cmp_ok(large.step, '<=', small.step + 10, 'a step costs the same') from small, large;
 select cmp_ok(large.page, '<=', small.page + 10, 'so does a page') from small, large;
 select cmp_ok(large.history_step, '<=', small.history_step + 30, 'and a step through the history') from small, large;
+select pg_temp.write(tenant, array['p' || n]) from generate_series(1, 30) as n, unnest('{5,6}'::int[]) as tenant \g /dev/null
+select is(pg_temp.catch_up(6, 2), pg_temp.catch_up(5, 2), 'and so do writes to more partitions than a step takes');
 
 select * from finish();
 rollback;

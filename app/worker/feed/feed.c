@@ -1,7 +1,8 @@
-/* POST /api/v1/feed. Each look has two statements: a step numbers what has been committed, and
- * after its commit a page is read, up to the step's last position. */
+/* POST /api/v1/feed. Each look has two statements: the first numbers what has been committed, and
+ * after its commit a page is read, up to the last position. */
 #include "worker/feed/feed.h"
 
+#include "base/named_timer.h"
 #include "wire/json_write.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
@@ -12,36 +13,36 @@
 
 enum {
     FEED_GAP_MS = 20,
-    FEED_CATCH_UP_MS = 5000,   /* a read from now takes steps for so long, if the feed is behind */
+    FEED_CATCH_UP_MS = 5000,   /* a read from now waits at least so long, if the feed is behind */
     FEED_MOST_AHEAD = 1 << 20, /* positions */
     SCAN_RECORDS = 100000,     /* of a page whose messages a condition judges */
 };
 
 PG_STATEMENT(step_statement, "feed_step",
-             "select last_position, resolved_at, is_behind from queen.feed_step_v1($1)", PG_UUID);
+             "select last_position, resolved_at, is_behind from queen.feed_look_v1($1, $2)",
+             PG_UUID, PG_BOOL);
 enum { STEP_POSITION, STEP_RESOLVED_AT, STEP_IS_BEHIND };
 
-/* Gives no rows if the segments have more than $13 bytes. */
+/* Gives no rows if the entries would have more than $13 bytes. */
 PG_STATEMENT(page_statement, "feed_page",
-             "select " FEED_PAGE_COLUMNS " from (select *,"
-             " sum(greatest(queen.log_segment_size_v1(blob), length(blob))) over () as bytes"
+             "select " FEED_PAGE_COLUMNS " from (select *, sum(bytes) over () as total"
              " from queen.feed_page_v1($1, $2, $3, row(nullif($4, '{}'), nullif($5, ''),"
              " nullif($6, '{}'), nullif($7, '')::timestamptz, nullif($8, 0), $9,"
              " nullif($10, '{}')), $11, $12)) as page"
-             " where coalesce(bytes, 0) <= $13",
+             " where total <= $13",
              PG_UUID, PG_INT8, PG_INT8, PG_TEXT_ARRAY, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT, PG_INT4,
              PG_INT4, PG_TEXT_ARRAY, PG_INT8, PG_INT8, PG_INT8);
 
 struct feed_read {
     struct long_poll poll;
-    struct feed_query query; /* its `from` moves past the positions without a match */
-    uint64_t until_ms;       /* the end of the wait */
-    uint64_t catch_up_until_ms;
-    bool large; /* the next page has its turn among the large fetches */
+    struct feed_query query;     /* its `from` moves past the positions without a match */
+    uint64_t began_ms, until_ms; /* of the wait */
+    bool is_overtime;            /* it now waits only for a position to start at */
+    bool large;                  /* the next page has its turn among the large fetches */
 
     /* Of the last step. */
     int64_t last_position, resolved_us;
-    bool is_behind;
+    bool is_behind, has_room;
 };
 
 static struct feed_read *read_of(struct pg_job *job)
@@ -51,7 +52,11 @@ static struct feed_read *read_of(struct pg_job *job)
 
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
-    pg_param_uuid(params, scope_tenant(scope_of(read_of(job)->poll.call.r)));
+    struct feed_read *read = read_of(job);
+    storage_look(read->poll.call.w);
+    read->has_room = !read->poll.call.w->storage.space.full;
+    pg_param_uuid(params, scope_tenant(scope_of(read->poll.call.r)));
+    pg_param_bool(params, read->has_room);
 }
 
 static void page_build(struct pg_job *job, struct pg_params *params)
@@ -59,7 +64,7 @@ static void page_build(struct pg_job *job, struct pg_params *params)
     const struct feed_read *read = read_of(job);
     const struct feed_query *query = &read->query;
     const struct worker *w = read->poll.call.w;
-    step_build(job, params);
+    pg_param_uuid(params, scope_tenant(scope_of(read->poll.call.r)));
     pg_param_int8(params, query->from);
     pg_param_int8(params, read->last_position);
     PG_ARRAY(params, PG_TEXT, query->queues.count, query->queues.at[i]);
@@ -70,7 +75,7 @@ static void page_build(struct pg_job *job, struct pg_params *params)
     pg_param_int4(params, (int32_t)query->shard_index);
     PG_ARRAY(params, PG_TEXT, query->shard_queues.count, query->shard_queues.at[i]);
     pg_param_int8(params, query->where.count > 0 ? SCAN_RECORDS : query->max_records);
-    /* Segments also hold ids, and messages that do not match. */
+    /* Entries also have ids and names, and segments have messages that do not match. */
     int64_t budget = query->max_bytes + ANSWER_LARGE_BYTES / 8;
     bool large = read->large && answer_room_for_large(w);
     int64_t most = large ? INT64_MAX : answer_room_most(w);
@@ -111,9 +116,9 @@ static int read_answer(struct feed_read *read, const PGresult *rows, struct buf 
     bool is_at_end = page.upto >= read->last_position;
     bool is_caught_up = is_at_end && !read->is_behind;
     read->query.from = page.upto + 1;
-    if (page.records == 0 && !poll->last) {
+    if (page.records == 0 && !poll->last && !read->is_overtime) {
         if (!is_caught_up)
-            poll->again_ms = 0;
+            poll->again_ms = is_at_end ? FEED_GAP_MS : 0;
         return 0;
     }
     buf_printf(body, "],\"next\":%" PRId64 ",\"applied\":%" PRId64 ",\"caughtUp\":%s",
@@ -136,10 +141,14 @@ static int page_render(struct long_poll *poll, const PGresult *result, struct bu
 /* "Now" has no position while older messages lack theirs. */
 static int read_catch_up(struct feed_read *read, struct buf *body)
 {
-    const struct worker *w = read->poll.call.w;
-    if (!w->stopping && loop_now_ms(w->loop) < read->catch_up_until_ms) {
-        read->poll.call.pg.job.deadline_ms = worker_deadline_ms(w);
-        return LONG_POLL_NEXT;
+    if (!read->poll.last) {
+        read->poll.again_ms = FEED_GAP_MS;
+        return 0;
+    }
+    if (!read->is_overtime) {
+        read->is_overtime = true;
+        read->until_ms = read->began_ms + named_timer_ms("feed-patience", FEED_CATCH_UP_MS);
+        return LONG_POLL_RESTART;
     }
     read->poll.call.headers = SLICE_LITERAL("Retry-After: 1\r\n");
     return answer_failure(body, 503, "feed_catching_up",
@@ -153,6 +162,9 @@ static int step_render(struct long_poll *poll, const PGresult *result, struct bu
     read->last_position = pg_get_int8(result, 0, STEP_POSITION);
     read->resolved_us = pg_get_time_us(result, 0, STEP_RESOLVED_AT);
     read->is_behind = pg_get_bool(result, 0, STEP_IS_BEHIND);
+    bool needs_more = query->from == FEED_FROM_NOW || query->from > read->last_position;
+    if (read->is_behind && needs_more && !read->has_room)
+        return answer_failure(body, 507, STORAGE_FULL, STORAGE_FULL);
     if (query->from == FEED_FROM_NOW && read->is_behind)
         return read_catch_up(read, body);
     if (query->from == FEED_FROM_NOW)
@@ -204,7 +216,7 @@ void feed_handle(const struct route_call *c)
     read->poll.render = step_render;
     read->poll.gap_ms = FEED_GAP_MS;
     read->poll.restart = read_restart;
-    read->until_ms = loop_now_ms(c->w->loop) + (uint64_t)read->query.wait_ms;
-    read->catch_up_until_ms = loop_now_ms(c->w->loop) + FEED_CATCH_UP_MS;
+    read->began_ms = loop_now_ms(c->w->loop);
+    read->until_ms = read->began_ms + (uint64_t)read->query.wait_ms;
     read_run(read);
 }

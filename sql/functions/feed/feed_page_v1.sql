@@ -3,9 +3,10 @@
 -- Parameters: p_from, p_upto  positions, inclusive
 --             p_filter        as for feed_chunk_v1
 --             p_messages, p_bytes  no further position is begun after so many messages, or so many
---                             uncompressed bytes
+--                             bytes
 -- Returns:    the segments, then a row without a blob. Its position is the last that was examined,
 --             and its time that of the last entry up to there, if the call has met one.
+--             bytes  what a segment's messages take in an answer, about
 -- Algorithm:  an entry names its segment by the last offset, because a truncation may raise the
 --             first. Entries are examined in chunks, up to a limit.
 -- Tables:     feed_entries, log_segments (read), those of feed_chunk_v1
@@ -16,7 +17,7 @@ create or replace function queen.feed_page_v1(
 )
 returns table (
     "position" bigint, ts timestamptz, queue text, partition text, partition_id uuid,
-    base_offset bigint, blob bytea
+    base_offset bigint, blob bytea, bytes bigint
 )
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -25,6 +26,8 @@ as $$
 declare
     c_chunk_rows constant int := least(p_messages, 250);
     c_chunks constant int := 80;
+    c_entry_bytes constant int := 200; -- the other fields of an entry
+    v_messages bigint;
     v_chunk_end bigint;
     v_chunk_ts timestamptz;
     v_entry record;
@@ -64,8 +67,11 @@ begin
                 limit 1
             ) as segment on true;
             continue when blob is null;
-            p_messages := p_messages - (v_entry.end_offset + 1 - base_offset);
-            p_bytes := p_bytes - greatest(queen.log_segment_size_v1(blob), length(blob));
+            v_messages := v_entry.end_offset + 1 - base_offset;
+            bytes := greatest(queen.log_segment_size_v1(blob), length(blob))
+                + v_messages * (c_entry_bytes + octet_length(to_json(queue || partition)::text));
+            p_messages := p_messages - v_messages;
+            p_bytes := p_bytes - bytes;
             return next;
         end loop;
         position := v_chunk_end;
@@ -73,6 +79,7 @@ begin
         exit when position = p_upto or least(p_messages, p_bytes) <= 0;
     end loop;
     blob := null;
+    bytes := 0;
     return next;
 end
 $$;

@@ -8,7 +8,7 @@
 -- Tables:     feed_states (update), feed_backlog (delete), those of the feed's other functions
 -- Locks, in order: that of feed_turn_v1, that of feed_mark_v1
 create or replace function queen.feed_step_v1(
-    p_tenant uuid, p_rows int default 2000,
+    p_tenant uuid, p_rows int default 1000,
     out last_position bigint, out resolved_at timestamptz, out is_behind boolean
 )
 language plpgsql
@@ -16,15 +16,14 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
-    c_first_id constant uuid := '00000000-0000-0000-0000-000000000000';
-    c_changed_most constant int := 10 * p_rows;
-    c_clock_step constant interval := '250 milliseconds'; -- of resolved_at on a quiet feed
+    c_changed_most constant int := 4 * p_rows;
     v_before queen.feed_states;
     v_state queen.feed_states;
     v_began timestamptz;
     v_mark timestamptz;
     v_writers jsonb;
     v_changed uuid[];
+    v_cut_at timestamptz;
     v_segments queen.feed_segment[];
     v_upto timestamptz;
 begin
@@ -39,16 +38,14 @@ begin
     -- 1. Read the mark, then the open writers, then the segments in one snapshot.
     v_began := clock_timestamp();
     v_mark := queen.feed_mark_v1();
-    select jsonb_object_agg(writer.key, writer.xids)
-    into v_writers
-    from queen.feed_writers_v1() as writer;
-    select changed.ids, oldest.segments, oldest.upto
-    into v_changed, v_segments, v_upto
-    from queen.feed_changed_v1(v_state, v_writers, c_changed_most) as changed (ids)
+    v_writers := queen.feed_writer_xids_v1();
+    select changed.ids, changed.cut_at, oldest.segments, oldest.upto
+    into v_changed, v_cut_at, v_segments, v_upto
+    from queen.feed_changed_v1(v_state, v_writers, c_changed_most) as changed
     left join lateral (
         select *
         from queen.feed_oldest_v1(v_state, changed.ids, p_rows)
-        where v_state.walk_queue_id is null and cardinality(changed.ids) < c_changed_most
+        where v_state.walk_queue_id is null and changed.cut_at is null
         offset 0
     ) as oldest on true;
 
@@ -70,22 +67,18 @@ begin
         where listed.tenant = p_tenant and listed.head_at > v_upto;
     end if;
 
-    -- 3. Put what is left into the backlog. Only a new walk finds all of too many partitions.
+    -- 3. Put what is left into the backlog. A search that was cut keeps the feed behind.
     if v_upto = 'infinity' then
         v_state.resolved_at := greatest(v_state.resolved_at, v_began);
     else
         v_state.backlog_from := least(
-            v_state.backlog_from, queen.feed_backlog_add_v1(p_tenant, v_changed));
-    end if;
-    if v_upto is null and cardinality(v_changed) = c_changed_most then
-        v_state.walk_queue_id := c_first_id;
-        v_state.walk_partition_id := c_first_id;
+            v_state.backlog_from, v_cut_at, queen.feed_backlog_add_v1(p_tenant, v_changed));
     end if;
 
     -- 4. Store the state.
     if v_changed = '{}'
         and not queen.feed_is_behind_v1(v_before)
-        and v_before.stepped_at between v_began - c_clock_step and v_began
+        and queen.feed_is_fresh_v1(v_before, v_began)
     then
         v_state := v_before;
         perform queen.await_standby_v1();
@@ -95,7 +88,7 @@ begin
             last_position = v_state.last_position,
             resolved_at = v_state.resolved_at,
             stepped_at = v_began,
-            written_from = v_mark,
+            written_from = least(v_mark, v_cut_at),
             writers = (
                 select coalesce(
                     jsonb_object_agg(

@@ -4,8 +4,8 @@
 -- Returns:    needed  NULL = any value will do
 -- Algorithm:  no segment has a later epoch than its partition. A sequence that is read without
 --             being drawn from needs at least 1.
---             Only pushes raise the safe time mark above the clock, so it is compared with them
---             only in a full search.
+--             Only pushes and feeds raise the safe time mark above the clock, so it is compared
+--             with them only in a full search.
 --             tests/sql/48_sequences.sql fails for a sequence that is missing here.
 -- Tables:     those named below (read)
 -- Locks:      none
@@ -15,7 +15,10 @@ language sql stable
 as $$
     select v.*
     from (
-             select max(x.epoch), max(x.last_created_at)
+             select max(x.epoch),
+                    greatest(
+                        max(x.last_created_at),
+                        (select max(feed.written_from) from queen.feed_states feed))
              from (select * from queen.log_partitions limit p_rows) as x
          ) as p (epoch, written_at),
          (

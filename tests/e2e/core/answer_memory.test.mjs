@@ -55,11 +55,18 @@ describe('answers with payloads', () => {
         'one job': () => c.queen.get('/api/v1/jobs/jobs/m'),
         'the feed': () => c.queen.post('/api/v1/feed', { queues: ['big'], from: 'earliest' }),
         'fetches': () => c.queen.post('/api/v1/fetch', { entries: [{ queue: 'big', offset: 0 }] }),
+        'the feed': () => c.queen.post('/api/v1/feed', { from: 'earliest', queues: ['big'] }),
     })) {
         it(`wait for room: ${name}`, async () => {
             for (const { status, body } of await answersWithinBound(send)) assert.deepEqual([status, body.includes(payload.slice(0, 100))], [200, true]);
         });
     }
+
+    it('count the names that the feed repeats in every entry', async () => {
+        const { next: from } = (await c.queen.post('/api/v1/feed', {})).json;
+        await c.queen.pushItems(Array.from({ length: 1000 }, () => ({ queue: 'named', partition: '\x01'.repeat(500), payload: 1 })));
+        for (const { json } of await answersWithinBound(() => c.queen.post('/api/v1/feed', { from }))) assert.equal(json.entries.length, 1000);
+    });
 });
 
 describe('large pages', () => {

@@ -10,3 +10,12 @@ export const feedRows = async (instance, tenant) => Number(await instance.psql(
 /** The numbered segments of a tenant. */
 export const feedSegments = async (instance, tenant) => Number(await instance.psql(
     `select count(*) from queen.feed_entries where tenant = ${literal(tenant)}`));
+
+/** For hold(): keeps every step from the tenant's feed. */
+export const feedTurnSql = (tenant) => `select queen.feed_turn_v1(${literal(tenant)}, true)`;
+
+/** For hold(): begins a feed, numbers only its oldest segment, and keeps every later step from it. */
+export const feedBehindSql = (tenant) => `
+    select pg_advisory_lock(hashtextextended('queen.feed ' || ${literal(tenant)}, 42));
+    do $$ begin while (queen.feed_step_v1(${literal(tenant)}, 1)).last_position = 0 loop end loop; end $$;
+    commit; begin`;

@@ -15,6 +15,8 @@ export const KEY_ABANDON = 'key-abandon';
 export const OUTBOX_PATIENCE = 'outbox-patience';
 /** A call of a filtered group waits for the keeper to judge earlier messages. */
 export const FILTER_PATIENCE = 'filter-patience';
+/** A read of the feed from now waits until the stored messages are numbered. */
+export const FEED_PATIENCE = 'feed-patience';
 /** A new connection waits for a pause in which to warm up. */
 export const WARM_UP = 'warm-up';
 /** A worker collects the polls of several queues before it records them. */
