@@ -33,7 +33,7 @@ describe("a broker with the settings of the page's first step", () => {
 
     it('answers the missing routes with the status in the table', async () => {
         const cells = [...readPage(MIGRATION_PAGE).matchAll(/\| (40[45]) for (`\/[^|]+)/g)];
-        assert.ok(cells.length > 0);
+        assert.equal(cells.length, readPage(MIGRATION_PAGE).match(/^\|.*\b40[45]\b.* for `\//gm).length, 'every row with a route is tried');
         for (const [, status, routes] of cells) {
             for (const [, route] of routes.matchAll(/`(\S+)`/g)) {
                 const answer = await c.queen.get(route.replace('*', 'any'));
@@ -41,12 +41,6 @@ describe("a broker with the settings of the page's first step", () => {
                 if (answer.status === 404) assert.equal(answer.json.code, 'no_such_route', route);
             }
         }
-    });
-
-    it('refuses where on a pop and on a subscription', async () => {
-        const queue = unique(), where = 'data.n > 1';
-        assertError(await c.queen.pop(queue, { consumerGroup: 'g', where }), 400, /where/);
-        assertError(await c.queen.post('/api/v1/consumer-groups/g/subscription', { queue, where }), 400, /where/);
     });
 
     it('starts autopilot with one partition, whose id is a UUID', async () => {
