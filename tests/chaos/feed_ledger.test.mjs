@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { feedEntries, pushTogether } from '../lib/feed.mjs';
 import { signal, startInstance } from '../lib/instance.mjs';
+import { slowCommits } from '../lib/internals/late_commits.mjs';
 import { startPooledHost } from '../lib/pooled_host.mjs';
 import { Queen, sleep, until } from '../lib/queen.mjs';
 import { random } from '../lib/random.mjs';
@@ -18,6 +19,7 @@ let hosts, pooled;
 before(async () => {
     const direct = new Queen(await startInstance({ workers: 2 }));
     hosts = [direct];
+    await slowCommits(direct.instance, 'late');
     pooled = await startPooledHost(direct.instance, 'transaction', {});
     hosts.push(pooled.queen);
 });
@@ -32,18 +34,23 @@ const ledger = { clock: 0, writes: [], answered: 0, isOver: false };
 const pause = () => sleep(20); // only spares the cores while a host is away
 
 /* `started` and `answered` are ticks of one counter. A spooled or failed write has no `answered`. */
+async function send(host, places, isTransaction) {
+    const number = ledger.writes.length;
+    const items = places.map((place, n) => ({ ...place, transactionId: `${number}.${n}`, payload: number }));
+    const write = { number, items, started: ledger.clock++ };
+    ledger.writes.push(write);
+    const answer = await (isTransaction ? pushTogether(host, items) : host.pushItems(items)).catch(() => null);
+    if (answer?.status < 300 && (isTransaction ? answer.json.success : answer.json[0].status === 'queued')) {
+        write.answered = ledger.clock++;
+        ledger.answered++;
+    } else await pause();
+}
+
 async function produce(dice) {
     while (!ledger.isOver) {
-        const write = { number: ledger.writes.length, isTransaction: dice.chance(0.5), started: ledger.clock++ };
-        write.items = Array.from({ length: write.isTransaction ? 2 + dice.below(3) : 1 }, (_, n) => (
-            { queue: dice.pick(['a', 'b']), partition: `p${dice.below(3)}`, transactionId: `${write.number}.${n}`, payload: write.number }));
-        ledger.writes.push(write);
-        const host = dice.pick(hosts);
-        const answer = await (write.isTransaction ? pushTogether(host, write.items) : host.pushItems(write.items)).catch(() => null);
-        if (answer?.status < 300 && (write.isTransaction ? answer.json.success : answer.json[0].status === 'queued')) {
-            write.answered = ledger.clock++;
-            ledger.answered++;
-        } else await pause();
+        const isTransaction = dice.chance(0.5);
+        const places = Array.from({ length: isTransaction ? 2 + dice.below(3) : 1 }, () => ({ queue: dice.pick(['a', 'b']), partition: `p${dice.below(3)}` }));
+        await send(dice.pick(hosts), places, isTransaction);
     }
 }
 
@@ -116,7 +123,8 @@ it(`every reader sees the same feed, from seed ${SEED}`, async (t) => {
         await moreWrites();
         followers = [5, 6, 7].map((n) => follow(random(SEED * 10 + n)));
         for (let wave = 0; wave < ROUNDS * FAULTS.length; wave++) {
-            await moreWrites();
+            // No later write to its partition leads the feed to this late commit.
+            await Promise.all([moreWrites(), send(hosts[wave % 2], [{ queue: 'late', partition: `p${wave}` }], true)]);
             FAULTS[(SEED + wave) % FAULTS.length]();
         }
         await moreWrites();

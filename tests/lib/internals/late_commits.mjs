@@ -19,6 +19,15 @@ export const passGate = (instance, queue) => instance.psql(`
         return null;
     end $$`);
 
+/* Makes every commit that has stored a message in a queue of this name take a second. */
+export const slowCommits = (instance, queue) => instance.psql(`
+    create function public.slow() returns trigger language plpgsql as $$
+    begin
+        perform pg_sleep(1) from queen.log_queue_of_v1(new.partition_id) as q where q.name = '${queue}';
+        return null;
+    end $$;
+    create constraint trigger slow after insert on queen.log_segments initially deferred for each row execute function public.slow()`);
+
 export const HOLD_COMMITS_SQL = `select pg_advisory_xact_lock(${KEY})`;
 
 export const commitWaits = async (instance) => await instance.psql(`select count(*) from pg_locks where objid = ${KEY} and not granted`) !== '0';
