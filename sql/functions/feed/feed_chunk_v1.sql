@@ -2,7 +2,7 @@
 -- in the feed's order.
 --
 -- Parameters: p_filter  a NULL member admits all. Queues are patterns for `like`.
--- Tables:     feed_entries, log_catalog (read), those of feed_queue_v1 and log_cleared_v1
+-- Tables:     feed_entries, log_partitions (read), those of feed_queue_v1 and log_cleared_v1
 -- Locks:      none
 create or replace function queen.feed_chunk_v1(
     p_tenant uuid, p_from bigint, p_upto bigint, p_filter queen.feed_filter
@@ -32,8 +32,8 @@ as $$
         offset 0
     ) as chosen
     cross join lateral (
-        select queen.partition_label_v1(k.name), cleared.upto
-        from queen.log_catalog_v1(chosen.partition_id) as k,
+        select queen.partition_label_v1(p.name), cleared.upto
+        from queen.log_partition_v1(chosen.partition_id) as p,
              queen.log_cleared_v1(chosen.queue_id, chosen.partition_id) as cleared
         offset 0
     ) as part (label, cleared_upto)

@@ -3,7 +3,7 @@
 -- Parameters: p_is_all  false: later segments exist. A transaction may reach from the newest of
 --                       these into them, so the positions that begin in the last fifth are left.
 -- Returns:    the state afterwards, which the caller stores
--- Tables:     feed_entries (insert), log_txns, log_catalog, queues (read)
+-- Tables:     feed_entries (insert), log_txns, log_partitions, queues (read)
 -- Locks:      none; the caller holds the feed's turn
 create or replace function queen.feed_number_v1(
     p_state queen.feed_states, p_segments queen.feed_segment[], p_is_all boolean
@@ -24,7 +24,7 @@ begin
                      and hashes.base_offset = segment.base_offset
                ) as request_id,
                (select queues.name from queen.queues where queues.id = segment.queue_id) as queue,
-               (select k.name from queen.log_catalog_v1(segment.partition_id) as k) as partition
+               (select p.name from queen.log_partition_v1(segment.partition_id) as p) as partition
         from unnest(p_segments) as segment
     ), reaching as (
         -- 1. Order the segments, and find the latest stamp of each one's request.

@@ -61,10 +61,12 @@ begin
             returning listed.partition_id
         )
         select v_changed || array_agg(taken.partition_id) into v_changed from taken;
-        select min(listed.head_at)
+        select listed.head_at
         into v_state.backlog_from
         from queen.feed_backlog listed
-        where listed.tenant = p_tenant and listed.head_at > v_upto;
+        where listed.tenant = p_tenant and listed.head_at > v_upto
+        order by listed.head_at
+        limit 1;
     end if;
 
     -- 3. Put what is left into the backlog. A search that was cut keeps the feed behind.
