@@ -119,7 +119,7 @@ begin
 end $$;
 
 -- As after a vacuum that followed the deletion of all partitions.
-update pg_class set relpages = 100, reltuples = 0 where relname ~ '^(log_catalog|log_partitions|log_segments|feed_)';
+update pg_class set relpages = 100, relallvisible = 100, reltuples = 0 where relname ~ '^(log_catalog|log_partitions|log_segments|feed_)';
 create temp table small as select * from pg_temp.costs(5, 60);
 create temp table large as select * from pg_temp.costs(6, 600);
 select diag(small::text || large::text) from small, large;
