@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signal, startInstance } from '../../lib/instance.mjs';
+import { stopFeedSteps } from '../../lib/internals/feed.mjs';
 import { addQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { stopSweeps } from '../../lib/internals/switches.mjs';
 import { ackOf, jobRoutes } from '../../lib/jobs.mjs';
@@ -19,6 +20,7 @@ const read = async (target) => (await queen.get(`/api/v1/${target}`)).json;
 const holds = (queue, ids) => queen.take(queue, ids, { batch: 10 }, { waitMs: 20000 });
 const putSchedule = (queue) => queen.request('PUT', `/api/v1/schedules/${queue}/k`, { body: '{"everySeconds":3600,"payload":1}' });
 const actOnGroup = (queue, action) => queen.post(`/api/v1/consumer-groups/${QUEUE_MODE}/queues/${queue}/${action}`, {});
+const readFeed = (queue) => queen.post('/api/v1/feed', { from: 'earliest', queues: [queue] });
 const noDeadLetters = async (queue) => assert.deepEqual((await queen.dlq({ queue })).json.messages, []);
 
 async function leased(queue, parameters) {
@@ -84,6 +86,15 @@ const CALLS = {
         }),
         send: (_, ids) => queen.post('/streams/v1/cycle', { ...ids, consumer_group: 'g', state_ops: [{ type: 'upsert', key: 'k', value: 1 }] }),
         check: async (_, ids) => assert.equal((await queen.post('/streams/v1/state/get', ids)).json.rows.length, 1),
+    },
+    feed: {
+        statement: /feed_look/,
+        prepare: async (queue) => {
+            await queen.push(queue, ['a']);
+            return (await readFeed(queue)).json.entries;
+        },
+        send: readFeed,
+        check: async (queue, entries) => assert.deepEqual((await readFeed(queue)).json.entries, [entries[0]]),
     },
     'kv-delete': {
         statement: /kv_call/,
@@ -188,7 +199,7 @@ const CALLS = {
         check: noDeadLetters,
     },
     'partition-truncate': {
-        statement: /partition_truncate/,
+        statement: /truncate_step/,
         prepare: (queue) => queen.push(queue, ['a']).then(() => queen.push(queue, ['b'])),
         send: (queue) => queen.post(`/api/v1/queues/${queue}/truncate`, { partition: 'Default', beforeOffset: 1 }),
         check: (queue) => holds(queue, ['b']),
@@ -302,13 +313,14 @@ describe('a failover while commits wait for the standby', () => {
             workers: 1,
             env: {
                 QUEEN_DATABASE_URL: databaseUrl([primary, standby], { user: 'broker' }), QUEEN_REQUEST_TIMEOUT_MS: '50000',
-                QUEEN_SQS: 'true', QUEEN_ADMIN_CONNECTIONS: '16', QUEEN_KV_CONNECTIONS: '3',
+                QUEEN_SQS: 'true', QUEEN_ADMIN_CONNECTIONS: '16', QUEEN_KV_CONNECTIONS: '3', QUEEN_STREAMS_CONNECTIONS: '3',
                 QUEEN_REPORT_CONNECTIONS: '20', // a slow call of the admin lane moves there
                 QUEEN_ACK_CONNECTIONS: '5', // the worker may take over the flusher's acks, and polls the queue options there
             },
         }));
         // A sweep that waited for the standby too would hold the locks that the calls need.
         await stopSweeps(primary);
+        await stopFeedSteps(primary);
         for (const call of [repeat, ...calls]) call.prepared = await call.prepare(call.name);
         await standby.ctl('stop', '-m', 'immediate');
         const answered = Promise.allSettled(calls.map(send));

@@ -1,4 +1,5 @@
 // What the feed stores.
+import { BODY_BEGIN, patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 
 const TABLES = ['feeds', 'feed_states', 'feed_entries', 'feed_backlog', 'feed_cuts'];
@@ -19,3 +20,6 @@ export const feedBehindSql = (tenant) => `
     select pg_advisory_lock(hashtextextended('queen.feed ' || ${literal(tenant)}, 42));
     do $$ begin while (queen.feed_step_v1(${literal(tenant)}, 1)).last_position = 0 loop end loop; end $$;
     commit; begin`;
+
+/** Leaves all steps to the readers. */
+export const stopFeedSteps = (server) => patchFunction(server, 'feeds_step_v1', BODY_BEGIN, (begin) => `${begin} return 0;`);
