@@ -207,8 +207,9 @@ void feed_handle(const struct route_call *c)
 {
     struct feed_read *read = arena_zarray(request_arena(c->r), 1, sizeof *read);
     struct err err;
-    if (!feed_query_read(c->r, &read->query, &err)) {
-        request_answer_error(c->r, 400, "bad body: %s", err.text);
+    int status = feed_query_read(c->r, &read->query, &err);
+    if (status != 0) {
+        request_answer_error(c->r, status, "%s", err.text);
         return;
     }
     admin_call_init(&read->poll.call, c->w, c->r, &step_statement, step_build);

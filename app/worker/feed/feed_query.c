@@ -61,6 +61,18 @@ static void names_make_patterns(struct feed_names *names, struct arena *arena)
     }
 }
 
+/* A pattern only selects among the caller's queues. Returns as scope_queue() does. */
+static int names_admit(struct request *r, const struct feed_names *queues, struct err *err)
+{
+    int status = 0;
+    for (size_t i = 0; i < queues->count && status == 0; i++) {
+        struct slice name = queues->at[i];
+        if (!name_has_wildcard(name))
+            status = scope_queue(scope_of(r), "queues", &name, err);
+    }
+    return status;
+}
+
 /* A wake-up names its queue by a hash, so a pattern has to hear of all queues. */
 static void query_choose_wakers(struct request *r, struct feed_query *query)
 {
@@ -161,17 +173,22 @@ static bool field_refuse(const struct input_screen *, struct slice name, struct 
     return err_set(err, "unknown field \"%.*s\"", INPUT_QUOTE(name));
 }
 
-bool feed_query_read(struct request *r, struct feed_query *out, struct err *err)
+int feed_query_read(struct request *r, struct feed_query *out, struct err *err)
 {
     static const struct input_screen no_other_fields = {field_refuse};
     input_current()->screen = &no_other_fields;
     *out = (struct feed_query){.max_records = DEFAULT_RECORDS, .max_bytes = DEFAULT_BYTES};
-    if (!body_read(r, out, err))
-        return false;
+    if (!body_read(r, out, err)) {
+        (void)err_prefix(err, "bad body");
+        return 400;
+    }
+    int status = names_admit(r, &out->queues, err);
+    if (status != 0)
+        return status;
     out->since = request_retain(r, out->since);
     out->namespace = request_retain(r, out->namespace);
     query_choose_wakers(r, out);
     names_make_patterns(&out->queues, request_arena(r));
     names_make_patterns(&out->shard_queues, request_arena(r));
-    return true;
+    return 0;
 }

@@ -26,7 +26,7 @@ struct feed_query {
     size_t waker_count;
 };
 
-/* Reads the request's body. */
-[[nodiscard]] bool feed_query_read(struct request *r, struct feed_query *out, struct err *err);
+/* Reads the request's body. Returns 0, or the status of a refusal with err. */
+[[nodiscard]] int feed_query_read(struct request *r, struct feed_query *out, struct err *err);
 
 #endif

@@ -39,7 +39,8 @@ describe('the feed', () => {
         await other.push('a', 'p', 'foreign');
         assert.deepEqual((await own.entries()).map((e) => `${e.queue} ${e.transactionId}`), ['a 1', 'b 2']);
         const confined = await tenantWith({ tenant: own.id, role: 'read-only', queues: ['b'] });
-        assert.equal(idsOf(await confined.entries({ queues: ['a', '*'] })), '2');
+        assert.equal(idsOf(await confined.entries({ queues: ['a*', '*'] })), '2');
+        assert.equal((await c.queen.post('/api/v1/feed', { queues: ['b', 'a'] }, confined.options)).status, 403);
         const writer = await tenantWith({ tenant: own.id, role: 'write-only' });
         assert.equal((await c.queen.post('/api/v1/feed', {}, writer.options)).status, 403);
         await other.call('DELETE', 'queues/a/clear');
