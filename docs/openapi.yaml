@@ -4321,6 +4321,7 @@ paths:
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/mode'
         - $ref: '#/components/parameters/prefix'
+        - {name: retries, in: query, description: List the waiting retries too., schema: {type: boolean, default: true}}
       responses:
         '200':
           description: OK

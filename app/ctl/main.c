@@ -172,6 +172,7 @@ static const struct command commands[] = {
      "List, show, run or cancel the jobs of a job queue.\n"
      "STATE is scheduled, held, ready, running, retrying, completed, dead or cancelled.\n"
      "list takes --partition NAME. show includes the history, result and progress.\n"
+     "show --cancelled-id UUID selects a cancelled job whose id was used again.\n"
      "cancel --running also ends a job that is running.\n"
      "In a command of queenctl work, jobs progress VALUE reports a percentage, JSON or text.\n"
      "run makes a scheduled, held or retrying job ready now, and replays a dead one.\n"
@@ -192,6 +193,7 @@ static const struct command commands[] = {
      remote_command},
     {TASK_MESSAGES, "timers", "list QUEUE [--limit N] [--after KEY] | show|cancel QUEUE KEY",
      "List, show or cancel messages that wait for their time.\n"
+     "list --retries adds waiting retries, which --json always has.\n"
      "cancel takes --dry-run and --yes.",
      remote_command},
     {TASK_REPAIR, "dlq", "list|reasons [QUEUE] | replay|purge|add QUEUE [--dry-run] [--yes]",

@@ -82,23 +82,49 @@ static bool jobs_check_ids(struct client *client, const struct options *options)
 }
 
 /* A job that is missing or in the wrong state does not stop the others. The first such job decides
- * the exit code. */
-static bool jobs_each(struct client *client, const struct options *options, job_step *step)
+ * the exit code. `left` gets the quoted ids of those that were refused or not tried. Returns how
+ * many were handled. */
+static int jobs_each(struct client *client, const struct options *options, job_step *step,
+                     struct buf *left)
 {
-    int code = CTL_OK;
+    int code = CTL_OK, handled = 0;
+    bool stopped = false;
     for (int i = 0; i < options->argument_count; i++) {
-        arena_free(&client->arena);
-        if (step(client, options, options->arguments[i]))
+        const char *id = options->arguments[i];
+        if (stopped) {
+            terminal_quote(left, slice_of(id));
             continue;
-        if (!jobs_refused_as(client, "no_such_job") && !answer_has(client->answer, "state"))
-            return jobs_fail(client);
-        (void)terminal_error("%s: %s", options->arguments[i], client->error.text);
-        if (code == CTL_OK)
+        }
+        arena_free(&client->arena);
+        if (step(client, options, id)) {
+            handled++;
+            continue;
+        }
+        stopped = !jobs_refused_as(client, "no_such_job") && !answer_has(client->answer, "state");
+        if (stopped)
+            (void)jobs_fail(client);
+        else
+            (void)terminal_error("%s: %s", id, client->error.text);
+        if (stopped || code == CTL_OK)
             code = client->exit_code;
+        terminal_quote(left, slice_of(id));
     }
     if (code != CTL_OK)
         client->exit_code = code;
-    return code == CTL_OK;
+    return handled;
+}
+
+/* If a change of several jobs is incomplete, its last line names those that remain. */
+static bool jobs_handle(struct client *client, const struct options *options, job_step *step,
+                        bool changes)
+{
+    struct buf left = {0};
+    int handled = jobs_each(client, options, step, &left);
+    if (changes && !options->value[OPT_DRY_RUN] && left.n > 0 && options->argument_count > 1)
+        terminal_note("Done: %d of %d jobs. Not %s:%.*s", handled, options->argument_count,
+                      client->in_doubt ? "confirmed" : "done", (int)left.n, left.p);
+    buf_free(&left);
+    return handled == options->argument_count;
 }
 
 /* The route needs one of the groups, and answers for all. A job whose message is gone is known only
@@ -161,7 +187,7 @@ static bool job_show(struct client *client, const struct options *options, const
 
 bool command_jobs_show(struct client *client, const struct options *options)
 {
-    return jobs_check_ids(client, options) && jobs_each(client, options, job_show);
+    return jobs_check_ids(client, options) && jobs_handle(client, options, job_show, false);
 }
 
 static bool job_move(struct client *client, const struct options *options, const char *id)
@@ -185,7 +211,7 @@ static bool job_move(struct client *client, const struct options *options, const
 bool command_jobs_move(struct client *client, const struct options *options)
 {
     if (options->value[OPT_DELAY] != NULL || options->value[OPT_AT] != NULL)
-        return jobs_check_ids(client, options) && jobs_each(client, options, job_move);
+        return jobs_check_ids(client, options) && jobs_handle(client, options, job_move, true);
     if (options->queue != NULL)
         return client_wrong_usage(client, "--delay or --at is required");
     struct options listing = *options;
@@ -285,7 +311,7 @@ bool command_jobs_run(struct client *client, const struct options *options)
 {
     if (!jobs_are_named(options))
         return jobs_change_state(client, options, "run", "Jobs made ready");
-    return jobs_check_ids(client, options) && jobs_each(client, options, job_run);
+    return jobs_check_ids(client, options) && jobs_handle(client, options, job_run, true);
 }
 
 bool command_jobs_cancel(struct client *client, const struct options *options)
@@ -296,5 +322,5 @@ bool command_jobs_cancel(struct client *client, const struct options *options)
         return false;
     terminal_note("Jobs to cancel: %d.", options->argument_count);
     return (options->value[OPT_DRY_RUN] || terminal_confirm(options->value[OPT_YES])) &&
-           jobs_each(client, options, job_cancel);
+           jobs_handle(client, options, job_cancel, true);
 }

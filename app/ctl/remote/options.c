@@ -25,7 +25,7 @@
 #define KEYWORD_OPTIONS                                                                            \
     (OPT(FROM) | OPT(TO) | OPT(AT) | OPT(SORT) | OPT(STATE) | OPT(BY) | OPT(CRON) |                \
      OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(FLOW_AFTER) |               \
-     OPT(FLOW_COOLDOWN))
+     OPT(FLOW_COOLDOWN) | OPT(CANCELLED_ID))
 #define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
 #define NAME_OPTIONS                                                                               \
     (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) |        \
@@ -104,6 +104,8 @@ static const struct {
     [OPT_FLOW_COOLDOWN] = {.name = "cooldown"},
     [OPT_FLOW_AFTER] = {.name = "after"},
     [OPT_FLOW_STRICT] = {"strict", .flag = true}, /* has no effect */
+    [OPT_CANCELLED_ID] = {"cancelled-id", .parameter = "cancelledId"},
+    [OPT_RETRIES] = {"retries", .flag = true},
     [OPT_FORCE] = {"force", .flag = true},
     [OPT_BEFORE_OFFSET] = {"before-offset", .max = (INT64_C(1) << 53) - 1},
 };
@@ -203,7 +205,7 @@ static bool options_check_value(int id, const char *value)
     return true;
 }
 
-static bool options_among(uint64_t set, int id)
+static bool options_among(option_set set, int id)
 {
     return (set >> id & 1) != 0;
 }
@@ -229,7 +231,7 @@ static int options_code(int id)
     return known[id].letter != 0 ? known[id].letter : LONG_ONLY + id;
 }
 
-static bool options_unknown(uint64_t taken, const char *command, const char *typed)
+static bool options_unknown(option_set taken, const char *command, const char *typed)
 {
     struct buf names = {0};
     for (int id = OPT_COUNT - 1; id >= 0; id--)
@@ -242,7 +244,7 @@ static bool options_unknown(uint64_t taken, const char *command, const char *typ
 }
 
 /* Explains why getopt_long() returned this code, which is ':' or '?'. */
-static bool options_refuse(uint64_t taken, char **argv, int code)
+static bool options_refuse(option_set taken, char **argv, int code)
 {
     if (code == '?' && optopt == options_code(OPT_GROUP))
         return terminal_error("--default-group takes no value");
@@ -254,11 +256,11 @@ static bool options_refuse(uint64_t taken, char **argv, int code)
     return options_unknown(taken, argv[0], optopt == 0 ? argv[optind - 1] : letter);
 }
 
-static bool options_keep(uint64_t taken, int id, const char *value, struct options *out)
+static bool options_keep(option_set taken, int id, const char *value, struct options *out)
 {
     /* Without --post, --header is a filter, of which the API takes one. */
-    uint64_t repeatable = OPT(SECRET_FILE) | OPT(DEAD_ON) | OPT(LATER_ON) |
-                          (options_among(taken, OPT_POST) ? OPT(HEADER) : 0);
+    option_set repeatable = OPT(SECRET_FILE) | OPT(DEAD_ON) | OPT(LATER_ON) |
+                            (options_among(taken, OPT_POST) ? OPT(HEADER) : 0);
     if (out->value[id] == NULL) {
         out->value[id] = value;
         return true;
@@ -274,19 +276,19 @@ static bool options_keep(uint64_t taken, int id, const char *value, struct optio
 }
 
 /* The options of the set whose names begin with the text. */
-static uint64_t options_starting(uint64_t set, struct slice text)
+static option_set options_starting(option_set set, struct slice text)
 {
-    uint64_t found = 0;
+    option_set found = 0;
     for (int id = 0; id < OPT_COUNT; id++)
         if (options_among(set, id) && strncmp(known[id].name, text.p, text.n) == 0)
-            found |= UINT64_C(1) << id;
+            found |= (option_set)1 << id;
     return found;
 }
 
 /* What an abbreviation fitted in the first release in which it fitted anything. */
-static uint64_t options_first_meant(const struct syntax *syntax, struct slice text)
+static option_set options_first_meant(const struct syntax *syntax, struct slice text)
 {
-    uint64_t found = options_starting(FIRST_OPTIONS | syntax->optional | syntax->required, text);
+    option_set found = options_starting(FIRST_OPTIONS | syntax->optional | syntax->required, text);
     for (int i = 0; found == 0 && i < SYNTAX_ADDITIONS_MAX; i++)
         found = options_starting(syntax->added[i], text);
     return found;
@@ -303,7 +305,7 @@ static struct option options_entry(const char *name, int id)
 static const struct option *options_table(const struct syntax *syntax, int argc, char **argv,
                                           struct arena *arena)
 {
-    uint64_t taken = options_taken(syntax);
+    option_set taken = options_taken(syntax);
     struct option *table = arena_alloc(arena, (size_t)(OPT_COUNT + argc) * sizeof *table);
     struct option *next = table;
     for (int id = 0; id < OPT_COUNT; id++)
@@ -316,16 +318,16 @@ static const struct option *options_table(const struct syntax *syntax, int argc,
         /* It is --group without a value. An abbreviation keeps its earlier meaning. */
         if (slice_is(text, "default-group"))
             *next++ = (struct option){"default-group", no_argument, NULL, options_code(OPT_GROUP)};
-        uint64_t meant = options_first_meant(syntax, text);
+        option_set meant = options_first_meant(syntax, text);
         for (int id = 0; id < OPT_COUNT; id++)
-            if (meant == UINT64_C(1) << id && options_among(taken, id))
+            if (meant == (option_set)1 << id && options_among(taken, id))
                 *next++ = options_entry(arena_cstr(arena, text), id);
     }
     *next = (struct option){0};
     return table;
 }
 
-static bool options_read(uint64_t taken, const struct option *table, int argc, char **argv,
+static bool options_read(option_set taken, const struct option *table, int argc, char **argv,
                          struct options *out)
 {
     for (int code; (code = getopt_long(argc, argv, ":fg:n:p:y", table, NULL)) != -1;) {
@@ -348,7 +350,7 @@ static bool options_read(uint64_t taken, const struct option *table, int argc, c
 }
 
 /* A word processor turns -- into a dash. As an argument, such a --dry-run would protect nothing. */
-static bool options_check_dashes(uint64_t taken, const char *argument)
+static bool options_check_dashes(option_set taken, const char *argument)
 {
     struct slice rest = slice_of(argument);
     for (size_t n; (n = typed_dash(rest)) > 0 || (rest.p > argument && (n = *rest.p == '-') > 0);)
@@ -362,9 +364,9 @@ static bool options_check_dashes(uint64_t taken, const char *argument)
     return true;
 }
 
-uint64_t options_taken(const struct syntax *syntax)
+option_set options_taken(const struct syntax *syntax)
 {
-    uint64_t taken = COMMON_OPTIONS | syntax->optional | syntax->required;
+    option_set taken = COMMON_OPTIONS | syntax->optional | syntax->required;
     for (int i = 0; i < SYNTAX_ADDITIONS_MAX; i++)
         taken |= syntax->added[i];
     return taken;
@@ -379,7 +381,7 @@ bool options_parse(const struct syntax *syntax, int argc, char **argv, struct op
 {
     *out = (struct options){0};
     typing_clean_environment();
-    uint64_t taken = options_taken(syntax);
+    option_set taken = options_taken(syntax);
     struct arena arena = {0};
     bool read = options_read(taken, options_table(syntax, argc, argv, &arena), argc, argv, out);
     arena_free(&arena);

@@ -74,11 +74,17 @@ enum option_id {
     OPT_FORCE,
     OPT_BEFORE_OFFSET,
     OPT_ALL_GROUPS,
+    OPT_CANCELLED_ID,
+    OPT_RETRIES,
     OPT_COUNT,
 };
 
+/* It has a bit for each option. */
+typedef unsigned __int128 option_set;
+static_assert(OPT_COUNT <= sizeof(option_set) * CHAR_BIT);
+
 /* An option as a member of a set. */
-#define OPT(name) (UINT64_C(1) << OPT_##name)
+#define OPT(name) ((option_set)1 << OPT_##name)
 
 /* The value of --lines that has no limit. */
 #define OPTIONS_ALL_LINES "all"
@@ -106,14 +112,14 @@ struct options {
 
 struct syntax {
     int min_arguments, max_arguments;
-    uint64_t optional, required; /* sets of options, besides those that every command takes */
+    option_set optional, required; /* besides the options that every command takes */
     /* The options that the command got after its first release: one set for each release, oldest
      * first. An abbreviation belongs to the oldest option that it fits, so a new one goes here. */
-    uint64_t added[SYNTAX_ADDITIONS_MAX];
+    option_set added[SYNTAX_ADDITIONS_MAX];
 };
 
 /* The set of all options that the command takes. */
-uint64_t options_taken(const struct syntax *syntax);
+option_set options_taken(const struct syntax *syntax);
 
 /* Whether the first argument of this command or action is a queue. */
 bool options_start_with_queue(const char *command);

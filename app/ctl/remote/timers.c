@@ -16,6 +16,8 @@ bool command_timers_list(struct client *client, const struct options *options)
 {
     client_path(client, "timers/:", options->queue);
     client_filters(client, options);
+    if (!options->value[OPT_RETRIES] && !options->value[OPT_JSON])
+        client_parameter(client, "retries", "false");
     if (!client_call(client, "GET", NULL))
         return false;
     struct json_value page = client->answer;

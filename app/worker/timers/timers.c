@@ -44,8 +44,8 @@ PG_STATEMENT(get_statement, "timers_get",
 
 PG_STATEMENT(list_statement, "timers_list",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-             " created_at, updated_at, blob, frame from queen.log_timers_page_v2($1, $2, $3)",
-             PG_TEXT, PG_TEXT, PG_INT4);
+             " created_at, updated_at, blob, frame from queen.log_timers_page_v2($1, $2, $3, $4)",
+             PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL);
 
 PG_STATEMENT(count_statement, "timers_count", "select queen.log_timers_count_v1($1, $2)", PG_TEXT,
              PG_TEXT);
@@ -446,6 +446,7 @@ static void list_build(struct pg_job *job, struct pg_params *params)
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
     pg_param_int4(params, (int32_t)call->number[0] + 1); /* one more: is there a next page? */
+    pg_param_bool(params, call->number[1] != 0);
 }
 
 static int list_render(struct admin_call *call, const PGresult *r, struct buf *body)
@@ -523,6 +524,7 @@ void timers_handle_list(const struct route_call *c)
     struct slice path, query, mode = SLICE_LITERAL("list"), prefix = {0}, after = {0}, number = {0};
     struct arena *arena = request_arena(r);
     int64_t limit = TIMERS_DEFAULT_LIMIT;
+    bool retries = true;
     uri_split(request_head(r)->target, &path, &query);
     bool ok = uri_param_text(query, "mode", arena, &mode, &err) &&
               uri_param_text(query, "prefix", arena, &prefix, &err) &&
@@ -544,6 +546,7 @@ void timers_handle_list(const struct route_call *c)
     } else if (!slice_is(mode, "list")) {
         timers_refuse(r, "timers_read_mode_unknown", "mode must be list or count");
     } else if (!uri_param_int(query, "limit", &limit, &err) ||
+               !uri_param_bool(query, "retries", &retries, &err) ||
                (after.n > 0 && name_check("after", after, &err) != 0)) {
         timers_refuse(r, "timers_bad_op", err.text);
     } else {
@@ -554,6 +557,7 @@ void timers_handle_list(const struct route_call *c)
         if (prefix.n > 0)
             input_refuse("prefix applies only to mode=count");
         call->admin.number[0] = input_clamp("limit", limit, 1, TIMERS_MAX_LIMIT);
+        call->admin.number[1] = retries;
         read_start(call);
     }
 }

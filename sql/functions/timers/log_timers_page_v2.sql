@@ -3,11 +3,14 @@
 -- Parameters: p_queue  the queue
 --             p_after  exclusive; '' = from the first
 --             p_limit  most rows
+--             p_retries  as of queue_timers_v1
 -- Returns:    the rows of queue_timers_v1; blob is NULL once 64 MiB of messages precede it, and the
 --             caller ends its page there
 -- Tables:     those of queue_timers_v1
 -- Locks:      none
-create or replace function queen.log_timers_page_v2(p_queue text, p_after text, p_limit int)
+create or replace function queen.log_timers_page_v2(
+    p_queue text, p_after text, p_limit int, p_retries boolean default true
+)
 returns table (
     timer_key text,
     partition text,
@@ -32,6 +35,6 @@ as $$
                    then t.blob
            end,
            t.frame
-    from queen.queue_timers_v1(p_queue, '', p_after, p_limit) as t
+    from queen.queue_timers_v1(p_queue, '', p_after, p_limit, p_retries) as t
     order by t.timer_key collate "C";
 $$;

@@ -1,9 +1,9 @@
-// queenctl jobs run and cancel with --cause.
+// queenctl jobs run and cancel with --cause or several ids, and the timers of retries.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { consumerOf, deadLetters } from '../../lib/dead_jobs.mjs';
 import { ackOf, HOUR, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { unique, useQueen } from '../../lib/queen.mjs';
 import { finish } from './program.mjs';
 
 const c = useQueen();
@@ -48,4 +48,24 @@ it('refuses a cause that is empty, or goes with ids or another state', async () 
     assert.match(withId.err, /either job ids or --cause/);
     const answer = await jobRoutes(c.queen, queue).all('run', 'scheduled', { cause: 'x' });
     assert.deepEqual([answer.status, answer.json.error], [400, 'cause needs the state dead or retrying']);
+});
+
+it('names the jobs that a command with several ids has left alone', async () => {
+    const queue = await jobQueue(c.queen, ['a', 'b', 'c']);
+    const { out, err } = await finish(c, ['jobs', 'cancel', queue, 'a', 'no such', 'b', '--yes'], { code: 5 });
+    assert.equal(out, 'Job a is now cancelled.\nJob b is now cancelled.\n');
+    assert.match(err, /\nDone: 2 of 3 jobs\. Not done: \$'no such'\n$/);
+    const stopped = await finish(c, ['jobs', 'run', unique(), 'a', 'b'], { code: 5 });
+    assert.match(stopped.err, /\nDone: 0 of 2 jobs\. Not done: a b\n$/);
+});
+
+it('lists the timers of retries only on request', async () => {
+    const queue = await jobQueue(c.queen, ['a']);
+    await c.queen.pushItems([{ queue, transactionId: 'z', payload: 1, delaySeconds: HOUR }]);
+    const [message] = (await c.queen.pop(queue, { wait: true })).json.messages;
+    await c.queen.post('/api/v1/ack', ackOf(message, 'failed', { delaySeconds: HOUR }));
+    const list = async (...more) => (await finish(c, ['timers', 'list', queue, '--limit', '1', ...more])).out;
+    assert.match(await list(), /^KEY .*\nz .*\n$/);
+    assert.match(await list('--retries'), /\nretry:/);
+    assert.match(JSON.parse(await list('--json')).rows[0].timerKey, /^retry:/);
 });

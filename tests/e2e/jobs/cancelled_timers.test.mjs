@@ -51,6 +51,8 @@ it('shows each cancelled job by its cancelledId, after its id was added again', 
     }
     const [{ cancelledId }] = cancelled;
     assert.equal((await jobs.get('a')).json.data, 'live');
+    const { out } = await finish(c, ['jobs', 'show', queue, 'a', '--cancelled-id', cancelledId, '--json']);
+    assert.equal(JSON.parse(out).data, cancelled[0].data);
     assert.equal((await jobs.get('other', { cancelledId })).status, 404);
     assert.equal((await jobs.get('a', { cancelledId, partition: 'other' })).status, 404);
     assert.equal((await jobs.get('a', { cancelledId: 'x' })).json.error, 'cancelledId must be a UUID');
