@@ -306,7 +306,7 @@ tags:
       ## Filters
 
       The listing, `reasons`, the purge and the replay share the filters `queue`, `consumerGroup`, `partition`, `reason`, `cause`, `from` and `to`. A reason is the first line of
-      the error, cut to 120 characters, or `(no reason)`. The listing's `total` is the length of the page; with `count=true` it is the number of all matches.
+      the error's text, cut to 120 characters, or `(no reason)`. The listing's `total` is the length of the page; with `count=true` it is the number of all matches.
       A page costs the same however many dead letters there are, unless it combines two of `consumerGroup`, `partition` and `reason`. `reasons` and a filtered count read every match.
       `reasons?groupBy=cause` merges errors that differ only in ids, numbers and e-mail addresses, into a `cause` such as `order <*> timed out`.
       That filter has no index: a count reads all dead letters that the other filters select.

@@ -892,7 +892,7 @@ create table queen.log_dlq (
     failed_at timestamptz not null default now(),
     queue_id uuid not null,
     sort_id uuid not null generated always as (id) stored,  -- stands for id in the indexes, so that no plan looks up an id in one of them
-    reason text collate "C" not null generated always as (coalesce(nullif(btrim(split_part("left"(error, 120), e'\n', 1), e' \t\r'), ''), '(no reason)')) stored,  -- the first line of the error
+    reason text collate "C" not null,    -- the first line of the error (dlq_reason_set_v1)
     attempts int,                        -- deliveries; NULL = one more than retry_count
     lease_id text,                       -- whose nack has made this job dead; '' = nobody's. NULL = no lease had expired, so no late ack counts
     rewound_for bigint,                  -- log_groups.id of the group that will get this job again (functions/jobs/README.md)
@@ -911,6 +911,7 @@ create index log_dlq_unreadable on log_dlq (queue_id, "offset") where payload is
 create trigger log_dlq_deleted after delete on log_dlq referencing old table as changed for each statement execute function log_dlq_changed_v1();
 create trigger log_dlq_inserted after insert on log_dlq referencing new table as changed for each statement execute function log_dlq_changed_v1();
 create trigger log_dlq_set_queue before insert on log_dlq for each row when (new.queue_id is null) execute function log_dlq_set_queue();
+create trigger log_dlq_set_reason before insert on log_dlq for each row when (new.reason is null) execute function dlq_reason_set_v1();
 
 -- A message that a replay appended to the partition in which it had failed. Only later replays in that partition purge these rows.
 create table queen.dlq_copies (

@@ -35,6 +35,14 @@ describe('dead letters in bulk', { concurrency: 4 }, () => {
         assert.equal((await replay({ queue, reason: reasons[1].reason })).replayed, 1);
     });
 
+    it('tells apart errors whose text begins after a line break', async () => {
+        const queue = unique(), errors = { a: '\ndisk full', b: '\r\n no route\nmore', c: 'Error: \nbad call', d: 'Error: \nbad key' };
+        await deadLetters(c.queen, queue, Object.keys(errors), { reason: (id) => errors[id] });
+        const { reasons } = (await c.queen.get(`/api/v1/dlq/reasons?queue=${queue}`)).json;
+        assert.deepEqual(reasons.map(({ reason }) => reason).sort(), ['Error: bad call', 'Error: bad key', 'disk full', 'no route']);
+        assert.deepEqual((await c.queen.dlq({ queue, reason: 'disk full' })).json.messages.map(({ errorMessage }) => errorMessage), [errors.a]);
+    });
+
     it('groups by cause on request, and lists, replays and purges exactly one cause', async () => {
         const queue = unique(), long = ' was declined'.repeat(12);
         const errors = { a: `card 7${long}`, b: 'no answer in 30 s', c: `card 47110815${long}`, d: 'no answer in 2.5 s', e: 'no answer in 30 s', f: 'no answer' };
