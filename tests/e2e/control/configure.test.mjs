@@ -147,7 +147,7 @@ describe('configure', { concurrency: 8 }, () => {
                 });
             }
         }
-        for (const [option, value] of [['leaseTime', 'abc'], ['leaseTime', 60.5], ['retryLimit', {}], ['retryLimit', []], ['deadLetterQueue', 'maybe'], ['ttl', 1e30], ['dedupWindowSeconds', '5 minutes']]) {
+        for (const [option, value] of [['leaseTime', 'abc'], ['leaseTime', 60.5], ['retryLimit', {}], ['retryLimit', []], ['deadLetterQueue', 'maybe'], ['ttl', 1e30], ['dedupWindowSeconds', '5 months']]) {
             it(`${option} ${JSON.stringify(value)}`, () => keeps((queue) => ({ queue, options: { priority: 1, [option]: value } }), 400));
         }
         it('a text that PostgreSQL cannot hold', async () => assertError(await c.queen.post('/api/v1/configure', `{"queue":"${unique()}","x":"\\u0000"}`), 400, /^bad body: /));

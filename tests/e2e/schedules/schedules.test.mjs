@@ -312,6 +312,7 @@ describe('zones and times as people write them', () => {
 
     it('warn about a zone name that does not mean what people expect', async () => {
         const queue = unique();
+        await c.queen.configure(queue);
         const ofSchedule = async (timezone) => (await tryPut(c.queen, queue, 'k', { cron: '0 9 29 2 *', timezone, payload: 1 })).headers['queen-warning'];
         assert.match(await ofSchedule('EST'), /^timezone: EST has no summer time; use America\/New_York[^,]*$/);
         assert.match(await ofSchedule('Etc/GMT+5'), /Etc\/GMT\+5 is UTC-5/);
