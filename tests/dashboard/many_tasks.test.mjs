@@ -88,6 +88,17 @@ describe('the dashboard with many tasks', () => {
         assert.deepEqual(await column('Failing, by error', 'Error'), ['no', 'no'], 'a list that has shrunk starts again');
     });
 
+    it('neither repeats nor skips a row on the next page when the order changes', async () => {
+        await ui.visit('jobs');
+        const first = await column('Job queues', 'Queue');
+        const order = (await queen.get('/api/v1/resources/jobs?sort=trouble&limit=20')).json.queues.map(({ queue }) => queue);
+        const rising = order.at(-1);
+        await startJobs(rising, 1, 'dlq');
+        await turn('Job queues', 'Next', '11–20 of 200');
+        assert.deepEqual([...first, ...await column('Job queues', 'Queue')].sort(), order.toSorted());
+        await jobRoutes(queen, rising).all('run', 'dead');
+    });
+
     it('filters all lists by part of a name, from their first page', async () => {
         await ui.visit('jobs');
         await turn('Job queues', 'Next', '11–20 of 200');

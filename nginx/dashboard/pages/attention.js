@@ -29,6 +29,9 @@ function adviceWithTab(found) {
 }
 
 /** @param {Api.Finding} found */
+const findingKey = ({ queue, consumerGroup, flowKey, reader }) => JSON.stringify([queue, consumerGroup, flowKey, reader]);
+
+/** @param {Api.Finding} found */
 function queueFinding(found) {
     const advice = adviceWithTab(found);
     return finding(advice, remedyLink(advice));
@@ -54,16 +57,17 @@ export function attention(only) {
                 const causes = groupBy(findings, ({ state }) => state)
                     .map((alike) => alike.filter((found) => kept.has(found)))
                     .filter((alike) => alike.length > 0);
-                return { rows: causes.map((alike) => cause(alike, findings.length === total)), total: causes.length };
+                return { rows: causes.map((alike) => ({ key: alike[0].state, element: cause(alike, findings.length === total) })), total: causes.length };
             }
             const alike = [...kept].filter(({ state }) => state === only);
             return {
-                rows: alike.slice(offset, offset + limit).map(queueFinding),
+                rows: alike.slice(offset, offset + limit).map((found) => ({ key: findingKey(found), element: queueFinding(found) })),
                 total: alike.length,
                 above: el('p', 'cause-rest', link('Show all causes', 'overview')),
             };
         },
-        render: (rows) => rows,
+        render: (rows) => rows.map(({ element }) => element),
+        keyOf: ({ key }) => key,
         nothing: el('p', 'muted', only ? 'No queue has this cause now.' : 'No queue needs attention.'),
         limit: FINDINGS_PER_PAGE,
         live: true,

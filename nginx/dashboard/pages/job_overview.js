@@ -1,6 +1,7 @@
 // The Jobs page: what fails and what runs in all job queues.
 import { get } from '../core/api.js';
 import { count, number, since } from '../core/format.js';
+import { lookBack, nextStart, unseenRows } from '../core/paging.js';
 import { BAD_COLOR, GOOD_COLOR, timeChart } from '../ui/chart.js';
 import { show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -13,7 +14,9 @@ import { runningTable } from '../ui/running_jobs.js';
 import { table } from '../ui/table.js';
 
 /** @import {Content} from '../ui/dom.js' */
+/** @import {Start} from '../core/paging.js' */
 /** @typedef {'errors' | 'queues' | 'running'} List */
+/** @typedef {{queue: string, consumerGroup?: string | null, cause?: string} & Partial<Pick<Api.RunningJob, 'partition' | 'offset'>>} Row */
 
 const PAGE_ROWS = 10;
 
@@ -26,6 +29,12 @@ const TROUBLE_VIEWS = {
     dead: { tab: 'jobs', state: 'dead' },
     failing: { tab: 'diagnosis' },
 };
+
+/** An error's row also names its latest job, which changes. @param {Row} row */
+const keyOf = ({ queue, consumerGroup, cause, partition, offset }) => [queue, consumerGroup, cause ?? [partition, offset]];
+
+/** @returns {Record<List, Start[]>} Where each list's page and the earlier ones start, last first. */
+const firstPages = () => ({ errors: [{ offset: 0 }], queues: [{ offset: 0 }], running: [{ offset: 0 }] });
 
 /** @param {string} text */
 const note = (text) => el('p', 'muted footnote', text);
@@ -85,35 +94,38 @@ function queueCard({ queues }, pager) {
 export function jobOverviewPage(query) {
     const chart = timeChart(['Completed', 'Failed'], [GOOD_COLOR, BAD_COLOR]);
     const history = card('Jobs per minute', chart.element, note('A job has failed here once it is dead or dropped. The chart is up to two minutes behind.'));
-    const offsets = { errors: 0, queues: 0, running: 0 };
+    let starts = firstPages();
     const filter = field('Queue', 'queue', { type: 'search', value: query.queue ?? '', placeholder: 'Part of a name' });
     const form = filterForm(filter, () => {
-        for (const list of LISTS) offsets[list] = 0;
+        starts = firstPages();
         refresh();
     });
 
     /** @returns {Promise<Api.JobOverview>} */
     async function load() {
-        const starts = Object.fromEntries(LISTS.map((list) => [`${list}Offset`, offsets[list]]));
-        /** @type {Api.JobOverview} */
-        const overview = await get('resources/jobs', { search: formValues(form).queue, sort: 'trouble', limit: PAGE_ROWS, ...starts });
+        const pages = LISTS.map((list) => ({ list, start: starts[list][0] }));
+        const offsets = Object.fromEntries(pages.map(({ list, start }) => [`${list}Offset`, start.offset - lookBack(start)]));
+        const limit = PAGE_ROWS + Math.max(...pages.map(({ start }) => lookBack(start)));
+        const overview = await get('resources/jobs', { search: formValues(form).queue, sort: 'trouble', limit, ...offsets });
         // A list starts again if it has become too short for its page.
-        const shrunk = LISTS.filter((list) => offsets[list] > 0 && overview[list].length === 0);
-        for (const list of shrunk) offsets[list] = 0;
-        return shrunk.length > 0 ? load() : overview;
+        const shrunk = pages.filter(({ list, start }) => start.offset > 0 && overview[`${list}Total`] <= start.offset);
+        for (const { list } of shrunk) starts[list] = firstPages()[list];
+        if (shrunk.length > 0) return load();
+        for (const { list, start } of pages) overview[list] = unseenRows(start, overview[list], keyOf).slice(0, PAGE_ROWS);
+        return overview;
     }
 
     /** @param {Api.JobOverview} overview @param {List} list */
     function pager(overview, list) {
-        const offset = offsets[list];
-        const end = offset + overview[list].length;
+        const shown = starts[list], next = nextStart(shown[0], /** @type {Row[]} */ (overview[list]), keyOf);
         const total = overview[`${list}Total`];
-        /** @param {number} target */
+        /** @param {Start[]} target */
         function turnTo(target) {
-            offsets[list] = target;
+            starts[list] = target;
             refresh();
         }
-        return pageFooter({ offset, end, total, more: end < total }, () => turnTo(offset - PAGE_ROWS), () => turnTo(end));
+        return pageFooter({ offset: shown[0].offset, end: next.offset, total, more: next.offset < total },
+            () => turnTo(shown.slice(1)), () => turnTo([next, ...shown]));
     }
 
     /** @param {Api.JobOverview} overview */

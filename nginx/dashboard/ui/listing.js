@@ -2,6 +2,7 @@
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { DEFAULT_GROUP, groupName, isReaderGroup, number } from '../core/format.js';
+import { lookBack, nextStart, unseenRows } from '../core/paging.js';
 import { el, fill } from './dom.js';
 import { panel, refresh } from './panel.js';
 import { buttons, choice, empty, field, formValues } from './parts.js';
@@ -9,8 +10,6 @@ import { buttons, choice, empty, field, formValues } from './parts.js';
 /** @import {Content} from './dom.js' */
 
 const TYPING_PAUSE_MS = 250;
-/** How many rows before a page are read again, to find those that have risen since the user passed them. */
-const LOOK_BACK_ROWS = 75;
 
 /** Fields whose values are kept in the address. @param {Content} filters @param {() => void} changed called when typing pauses */
 export function filterForm(filters, changed) {
@@ -52,7 +51,7 @@ export function pageFooter({ offset, end, total, more }, previous, next) {
  * @param {number} [options.firstPauseMs] */
 export function listing({ filters, load, render, nothing, keyOf, limit = 25, live, firstPauseMs }) {
     const form = filterForm(filters, () => turnTo([{ offset: 0 }]));
-    /** @type {{offset: number, after?: string, passed?: Set<string>}[]} Where this page and the earlier ones start, last first. */
+    /** @type {(import('../core/paging.js').Start & {after?: string})[]} Where this page and the earlier ones start, last first. */
     let starts = [{ offset: 0 }];
 
     /** @param {typeof starts} target */
@@ -61,28 +60,24 @@ export function listing({ filters, load, render, nothing, keyOf, limit = 25, liv
         refresh(element);
     }
 
-    /** @param {Row} row */
-    const keyText = (row) => JSON.stringify(keyOf?.(row));
-
     /** @returns {Promise<Page<Row>>} */
     async function loadPage() {
-        const { offset, after, passed } = starts[0];
-        if (!passed) return load(formValues(form), { limit, offset }, after);
-        const back = Math.min(offset, LOOK_BACK_ROWS);
+        const start = starts[0], { offset, after } = start, back = lookBack(start);
         const page = await load(formValues(form), { limit: limit + back, offset: offset - back }, after);
-        const rows = page.rows.filter((row) => !passed.has(keyText(row)));
+        if (!keyOf || back === 0) return page;
+        const rows = unseenRows(start, page.rows, keyOf);
         const more = page.more ?? (page.total === undefined ? page.rows.length === limit + back : offset + limit < page.total);
         return { ...page, rows: rows.slice(0, limit), more: more || rows.length > limit };
     }
 
     /** @param {Page<Row>} page */
     function pager({ rows, total, nextAfter, newest, more }) {
-        const shown = starts, { offset, after, passed = [] } = shown[0], end = offset + rows.length;
+        const shown = starts, { offset, after } = shown[0], end = offset + rows.length;
         more ??= total === undefined ? rows.length === limit : end < total;
         if (nextAfter !== undefined) more = nextAfter !== null;
         return pageFooter({ offset, end, total, more },
             () => turnTo(shown.slice(1)),
-            () => turnTo([{ offset: end, after: nextAfter ?? after ?? newest, passed: keyOf && new Set([...passed, ...rows.map(keyText)]) }, ...shown]));
+            () => turnTo([{ ...nextStart(shown[0], rows, keyOf), after: nextAfter ?? after ?? newest }, ...shown]));
     }
 
     function emptyState() {
