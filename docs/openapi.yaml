@@ -7021,7 +7021,6 @@ components:
           exact: {type: boolean, description: 'False if over 2,000 partitions may lose messages, or if the queue stores over 20,000 batches and more than half of its new retentionBytes.'}
     QueueOptions:
       type: object
-      description: A request may give a duration or a size as text with a unit, such as 1h30m or 5GB.
       properties:
         namespace: {$ref: '#/components/schemas/NameOrEmpty'}
         task: {$ref: '#/components/schemas/NameOrEmpty'}
@@ -7070,7 +7069,7 @@ components:
         ttl: {type: integer, format: int32}
         retentionSinkHold: {type: string, maxLength: 0, pattern: '^[^\x00]*$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
-      description: queues.md explains each option. In a request, null restores the default.
+      description: queues.md explains each option. In a request, null restores the default, and a duration or a size may be text with a unit, such as 1h30m or 5GB.
     Source:
       anyOf:
         - $ref: '#/components/schemas/Name'
