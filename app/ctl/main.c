@@ -127,7 +127,7 @@ static const struct command commands[] = {
     {TASK_MESSAGES, "tail", "QUEUE [--partition NAME] [-n|--lines N|all] [-f|--follow]",
      "Show the newest messages, without a lease.\n"
      "It shows the last N (10), and with --follow new ones.\n"
-     "-n all --json gives the whole queue, which push --items can copy.",
+     "-n all --json gives the whole queue, as items that push can copy.",
      remote_command},
     {TASK_MESSAGES, "search",
      "[QUEUE] [--transaction-id ID] [--header NAME[:VALUE]] [--text TEXT] [--limit N]",

@@ -90,10 +90,10 @@ describe('retentionBytes', { concurrency: true }, () => {
 
     it('refuses an invalid value', async () => {
         const queue = await newQueue(c.queen, limitOf(LARGE));
-        for (const retentionBytes of [-1, 0.5, 2 ** 53, '5GB', true]) {
+        for (const retentionBytes of [-1, 0.5, 2 ** 53, '5G', true]) {
             const { status, json } = await c.queen.post('/api/v1/configure', { queue, options: { retentionBytes } });
             assert.equal(status, 400);
-            assert.match(json.error, /retentionBytes must be .*(9007199254740991|for a gigabyte)/);
+            assert.match(json.error, /retentionBytes must be .*(9007199254740991|such as 5GB)/);
         }
     });
 
