@@ -99,7 +99,7 @@ function refusals({ queue, ack }) {
             ...[
                 [/lease_time.*leaseTime/, { lease_time: 5 }], [/LeaseTime.*leaseTime/, { LeaseTime: 5 }], [/retryLimt.*retryLimit/, { retryLimt: 5 }],
                 [/retention.*retentionSeconds/, { retention: 5 }], [/filter.*where/, { filter: WHERE }], [/where.*from/, { where: WHERE }],
-                [/retentionBytes/, { retentionBytes: '1GB' }], [/retentionKeepLast/, { retentionKeepLast: -1 }],
+                [/retentionBytes/, { retentionBytes: '1G' }], [/retentionKeepLast/, { retentionKeepLast: -1 }],
             ].flatMap(([text, options]) => [[text, 'POST configure', { queue, options }], [text, 'POST configure', { queue, ...options }]]),
             [/leaseTime/, 'POST configure', { queue, options: {}, leaseTime: 5 }], [/options/, 'POST configure', { queue, options: '{"leaseTime":5}' }],
             [/mode/, 'POST configure?mode=create', { queue }], [/mode/, 'POST configure', { queue, options: { mode: 'create' } }],

@@ -23,11 +23,12 @@ describe('typed values', () => {
         await c.queen.delete(queue);
     });
 
-    it('the API suggests JSON that it accepts', async () => {
+    it('the API suggests JSON or a duration that it accepts', async () => {
         const queue = unique();
-        for (const [name, wrong] of Object.entries({ rateLimit: '100/m', leaseTime: '5m', paused: 'y', task: 7, retentionSinkHoldMaxSeconds: '1d' })) {
+        for (const [name, wrong] of Object.entries({ rateLimit: '100/m', leaseTime: '5M', paused: 'y', task: 7, retentionSinkHoldMaxSeconds: '1D', maxSize: '1k' })) {
             const { json } = await c.queen.post('/api/v1/configure', { queue, options: { [name]: wrong } });
-            await c.queen.configure(queue, { [name]: JSON.parse(json.error.split(' ').at(-1)) });
+            const suggested = json.error.split(' ').at(-1);
+            await c.queen.configure(queue, { [name]: /^\d+d$/.test(suggested) ? suggested : JSON.parse(suggested) });
         }
     });
 
