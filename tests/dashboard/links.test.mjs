@@ -159,7 +159,9 @@ describe('dashboard links and the Jobs page', () => {
         assert.equal(await opened('overview', ui.page.locator('[data-title^=Leases] a')), 'j4');
         await hastenJobs(queen, 'mail');
         assert.equal(await opened('jobs', ui.row(MARKUP).locator('[data-title=Retrying] a')), 'j0 j2');
-        assert.equal(await ui.page.locator('.job-selection button').count(), 0, 'an action on all jobs would reach beyond this error');
+        await ui.press('Cancel all');
+        await ui.sees(`Only those that failed with ${MARKUP} <*>`, ui.dialog);
+        await ui.press('Back', ui.dialog);
     });
 
     it('calls the default group so on every page, and filters by that name', async () => {

@@ -357,7 +357,9 @@ describe('dashboard on call', () => {
         await begin('61 9 * * *');
         await ui.sees('cron: minute', ui.dialog);
         await ui.type(CRON, '30 9 * * *');
-        await ui.confirm('Create a schedule', 'Create', 'Saved the schedule');
+        await ui.press('Create', ui.dialog);
+        await seesWarning('did not exist, so this schedule created it');
+        await ui.row(MARKUP).waitFor();
         assert.equal(await ui.row(MARKUP).getByText(/ 13:00:00$/).count(), 3, 'the next times, in Tokyo');
         await begin('0 0 * * *');
         await ui.sees('already has the schedule', ui.dialog);

@@ -358,7 +358,7 @@ describe('dashboard', () => {
         release();
         await ui.sees('The broker did not answer');
         await ui.press('Try again');
-        await ui.sees('Moved by an operator');
+        await ui.sees('bad address');
     });
 
     it('updates soon after one slow answer, and within a minute after several', async (t) => {
