@@ -81,6 +81,18 @@ describe('a change of options', { concurrency: 3 }, () => {
         assert.deepEqual((await configure(reader, { from: source }, { dryRun: true })).json.deletes, [{ queue: source, messages: 1, unread: 1, exact: true }]);
     });
 
+    it('counts what a filtered group has not read', async () => {
+        const queue = unique(), group = { ...G, where: 'data.total>=1000', batch: 1, wait: true };
+        for (const [transactionId, total] of [['a', 1000], ['b', 2000], ['c', 3000], ['d', 1]]) {
+            await c.queen.pushItems([{ queue, transactionId, payload: { total } }]);
+        }
+        await (await c.queen.take(queue, ['a'], group)).complete();
+        await c.queen.take(queue, ['b'], group);
+        const counted = async (options) => (await configure(queue, options, { dryRun: true })).json.deletes;
+        assert.deepEqual(await counted({ maxWaitTimeSeconds: 50 }), [{ queue, messages: 4, unread: 2, exact: true }]);
+        assert.deepEqual(await counted({ maxWaitTimeSeconds: 50, retentionKeepLast: 2 }), [{ queue, messages: 2, unread: 1, exact: true }]);
+    });
+
     it('changes nothing in any form of a dry run', async () => {
         const queue = unique();
         for (const [target, body] of [['configure?dryRun', { queue }], ['configure', { queue, paused: true, dryRun: true }]]) {

@@ -221,7 +221,7 @@ describe('grants', () => {
         const [queue, other] = [unique(), unique()];
         await admin.push({ queue }, { queue: other });
         const dryRun = (who, name) => who.send('POST', `${V1}/configure`, { queue: name, options: { retentionBytes: 1 }, dryRun: true });
-        const feed = (who) => who.send('POST', `${V1}/feed`, { from: 'earliest', queues: [queue, other] });
+        const feed = (who) => who.send('POST', `${V1}/feed`, { from: 'earliest', queues: [queue, `${other}*`] });
         const consumer = await granted({ queue, ops: ['produce', 'consume'] });
         for (const answer of [await dryRun(consumer, queue), await feed(consumer)]) assertDenied(answer, /route/);
         const owner = await withClaims(c, { queues: [queue], grants: [{ queue: other, ops: ['consume'] }] });
