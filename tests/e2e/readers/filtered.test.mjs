@@ -110,6 +110,24 @@ describe('the pops of a filtered group', () => {
         await g.push(['n3']);
         await quiet(c.instance); // the workers read their lists of filtered groups
         await g.take(['y2'], { where: undefined });
+        await g.call('POST', '/api/v1/transaction', { positions: [{ queue: g.queue, partition: 'P', consumerGroup: 'g', offset: 1 }] });
+        const again = await c.queen.popDiscover({ namespace, consumerGroup: 'g' });
+        assert.deepEqual(again.json.messages.map((m) => m.transactionId), ['y2', 'n3'], 'a position moves the second cursor');
+    });
+
+    it('get no second cursor from a position, while the others of the transaction apply', async () => {
+        const g = await start(), position = (consumerGroup, offset) => ({ queue: g.queue, partition: 'P', consumerGroup, offset });
+        await g.push(['n0', 'y1']);
+        await g.push(['y2']);
+        for (const positions of [[position('g', 0)], [position('g', null), position('plain', 2)]]) {
+            const { results } = await g.call('POST', '/api/v1/transaction', { positions });
+            assert.deepEqual(results.map((result) => result.success), positions.map(() => true));
+        }
+        await g.take(['y1', 'y2'], { autoAck: true });
+        await c.queen.take(g.queue, ['y2'], { consumerGroup: 'plain', autoAck: true });
+        assert.equal((await json(`resources/queues/${g.queue}/depth`)).pending, 0);
+        await cutMessages(c.instance, g.queue, 'completed');
+        assert.equal((await json(`resources/queues/${g.queue}`)).totals.total, 0);
     });
 
     it("follow the queue's options and the group's own, and count only matches against a rate", async () => {
