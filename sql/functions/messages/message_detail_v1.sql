@@ -21,7 +21,7 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,
-           case when u.has_dead_copy then 'dead_letter' when s.off is not null then
+           case when s.off is not null then
                queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status, g.retrying) end,
            (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int - r.unconsumed, cardinality(g.committed),
            coalesce(r.lease_expires_at, g.lease_expires_at), g.queue_mode_id is not null,
@@ -63,8 +63,7 @@ as $$
                    queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(q, c.consumer_group))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
-                   filter (where (t.error)."offset" = c."offset"))::text as errors,
-               bool_or(t.state = 'dead_letter' and c.partition_id <> p.id) as has_dead_copy
+                   filter (where (t.error)."offset" = c."offset"))::text as errors
         from queen.message_cursors_v1(p, s.off) as c
         left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
         cross join lateral (

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, MISS, WHERE } from '../../lib/filters.mjs';
 import { endRetryPause, expireLeases } from '../../lib/internals/cursors.mjs';
-import { cutMessages, unlistedPop } from '../../lib/internals/filters.mjs';
+import { cutMessages, restPartitions, unlistedPop } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
-import { unique, useQueen } from '../../lib/queen.mjs';
+import { unique, until, useQueen } from '../../lib/queen.mjs';
 
 const c = useQueen({ workers: 2, env: holding(FILTER_PATIENCE) });
 const start = (options, parameters) => FilteredGroup.start(c.queen, options, parameters);
@@ -119,6 +119,20 @@ describe('the failures of a filtered group', () => {
         const found = async (id) => (await json(`messages/search?queue=${g.queue}&transactionId=${id}`)).messages.map((hit) => hit.groups.map((group) => `${group.name} ${group.state}`));
         assert.deepEqual(await Promise.all(['y0', 'n1', 'y2'].map(found)), [[['g completed']], [['g skipped']], [['g dead_letter']]]);
         assert.deepEqual([(await letters(g)).map((l) => l.errorMessage), (await g.depth()).pending], [['declined'], 0]);
+    });
+
+    it("show as dead in the queue's list of messages", async () => {
+        const g = await start();
+        await g.push(['n0', 'y1', 'n2', 'y3', 'y4']);
+        for (const [id, status] of [['y1', 'dlq'], ['y3', 'completed'], ['y4', 'dlq']]) await (await g.take([id], { batch: 1 })).ack([[id, status]]);
+        const listed = async (query) => (await json(`messages?queue=${g.queue}${query}`)).messages.map((m) => `${m.transactionId} ${m.status}`);
+        for (const rests of [false, true]) {
+            if (rests) await until(() => restPartitions(c.instance, g.queue), 'the partitions rest');
+            assert.deepEqual(await listed(''), ['y4 dead_letter', 'y3 completed', 'n2 completed', 'y1 dead_letter', 'n0 completed']);
+            assert.deepEqual(await listed('&status=completed'), ['y3 completed', 'n2 completed', 'n0 completed']);
+            assert.deepEqual(await listed('&status=dead_letter'), ['y4 dead_letter', 'y1 dead_letter']);
+            assert.deepEqual(await listed('&status=dead_letter&limit=1&offset=1'), ['y1 dead_letter']);
+        }
     });
 
     it('stay as dead letters of the queue when the group is deleted', async () => {

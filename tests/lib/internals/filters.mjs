@@ -52,3 +52,12 @@ export async function unlistedPop(instance, queue, group) {
 export const hiddenNames = async (instance, queue) => JSON.parse(await instance.psql(`
     select json_agg(text) from queen.queues, unnest(array[id::text, left(name, 37), queen.filter_place_v1('')]) as text
     where id in ${hiddenOf(queue)}`));
+
+/** Lets the finished partitions of the queue and of its hidden queues come to rest. Resolves to whether all have. */
+export async function restPartitions(instance, queue) {
+    const queues = `(select unnest(queen.queue_with_filters_v1(${literal(queue)})))`;
+    return await instance.psql(`
+        update queen.log_partitions set last_write_at = now() - interval '1 minute' where queue_id in ${queues};
+        do 'begin perform queen.log_sweep_v1(500, 1000); end';
+        select count(*) from ${queues} as q (id), queen.log_active_v1(q.id)`) === '0';
+}
