@@ -66,6 +66,7 @@ enum {
     DELETE_SUBSCRIPTIONS,
     DELETE_SKIPPED,
     DELETE_REDELIVERED,
+    DELETE_IS_UNFINISHED,
     DELETE_KEEPS_LABELS
 };
 
@@ -390,6 +391,10 @@ void group_handle_seek_partition(const struct route_call *c)
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
+    if (pg_get_bool(r, 0, DELETE_IS_UNFINISHED)) {
+        admin_call_step(call);
+        return 0;
+    }
     audit_number(call->audit, "subscriptions", pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS));
     audit_done(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
     if (pg_get_bool(r, 0, DELETE_KEEPS_LABELS))

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, MISS, WHERE } from '../../lib/filters.mjs';
 import { endRetryPause, expireLeases } from '../../lib/internals/cursors.mjs';
-import { cutMessages, restPartitions, unlistedPop } from '../../lib/internals/filters.mjs';
+import { cutMessages, lettersByCommit, multiplyLetters, restPartitions, unlistedPop } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -133,6 +133,15 @@ describe('the failures of a filtered group', () => {
             assert.deepEqual(await listed('&status=dead_letter'), ['y4 dead_letter', 'y1 dead_letter']);
             assert.deepEqual(await listed('&status=dead_letter&limit=1&offset=1'), ['y1 dead_letter']);
         }
+    });
+
+    it('move to the queue in steps when the group is deleted', async () => {
+        const [g, batch] = await leased(['n0', 'y1']);
+        await batch.ack([['y1', 'dlq']]);
+        await multiplyLetters(c.instance, g.queue, 2500);
+        assert.equal((await g.call('DELETE', g.path)).metadataDeleted, true);
+        assert.deepEqual(await lettersByCommit(c.instance, g.queue), [1000, 1000, 500]);
+        assert.equal((await json(`resources/queues/${g.queue}`)).totals.deadLetter, 2500);
     });
 
     it('stay as dead letters of the queue when the group is deleted', async () => {

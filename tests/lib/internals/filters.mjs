@@ -53,6 +53,20 @@ export const hiddenNames = async (instance, queue) => JSON.parse(await instance.
     select json_agg(text) from queen.queues, unnest(array[id::text, left(name, 37), queen.filter_place_v1('')]) as text
     where id in ${hiddenOf(queue)}`));
 
+/** Repeats each dead letter of the queue's filtered groups, until it is stored that many times. */
+export const multiplyLetters = (instance, queue, times) => instance.psql(`
+    insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, payload, error)
+    select partition_id, consumer_group, "offset", transaction_id, payload, error
+    from queen.log_dlq, generate_series(2, ${times})
+    where queue_id in ${hiddenOf(queue)}`);
+
+/** How many of the queue's own dead letters each transaction has written, the most first. */
+export const lettersByCommit = async (instance, queue) => JSON.parse(await instance.psql(`
+    select json_agg(letters order by letters desc) from (
+        select count(*) as letters from queen.log_dlq
+        where queue_id = (select id from queen.queues where name = ${literal(queue)})
+        group by xmin::text) as commits`));
+
 /** Lets the finished partitions of the queue and of its hidden queues come to rest. Resolves to whether all have. */
 export async function restPartitions(instance, queue) {
     const queues = `(select unnest(queen.queue_with_filters_v1(${literal(queue)})))`;
