@@ -91,7 +91,7 @@ static bool mint_set_tenant(const struct settings *settings, json_object *claims
 static bool mint_parse_ttl(const char *text, int64_t *seconds, struct err *err)
 {
     return (duration_parse(text, DURATION_SECOND_MS, seconds) && *seconds > 0) ||
-           err_set(err, "--ttl must be a whole number with s, m, h or d, from 1s to %dd",
+           err_set(err, "--ttl must be whole seconds, written with s, m, h or d, from 1s to %dd",
                    DURATION_MAX_DAYS);
 }
 

@@ -1,4 +1,5 @@
-/* The units of durations, and their parser. */
+/* The units of durations, and their parser. Options are read by configure_number_v1, and
+ * tests/e2e/control/option_changes.test.mjs holds both to the same spellings. */
 #include "wire/duration.h"
 
 #include <ctype.h>
@@ -31,24 +32,43 @@ static int64_t unit_ms_of(const char *word, size_t length)
     return 0;
 }
 
-/* Returns what follows the duration, or NULL if the text does not begin with one. */
+/* Three decimal places are not read, because they could be thousands. */
+static const char *hundredths_take(const char *p, int64_t *hundredths)
+{
+    *hundredths = 0;
+    if (p[0] != '.' || !isdigit((unsigned char)p[1]))
+        return p;
+    *hundredths = INT64_C(10) * (p[1] - '0');
+    if (!isdigit((unsigned char)p[2]))
+        return p + 2;
+    *hundredths += p[2] - '0';
+    return p + 3;
+}
+
+/* Returns what follows the duration, or NULL unless the text begins with one of whole
+ * milliseconds. */
 static const char *duration_take(const char *p, int64_t *ms)
 {
-    *ms = 0;
+    enum { PARTS_MAX = 6, DIGITS_MAX = 18, HUNDRED = 100 };
+    constexpr int64_t MAX_MS = (int64_t)DURATION_MAX_DAYS * DAY_MS;
+    int64_t total = 0, fraction; /* in hundredths, of a millisecond and of the part's unit */
+    int parts = 0;
     do {
-        char *unit;
-        if (!isdigit((unsigned char)*p))
+        size_t digits = strspn(p, "0123456789");
+        if (digits == 0 || digits > DIGITS_MAX || ++parts > PARTS_MAX)
             return NULL;
-        int64_t count = strtoll(p, &unit, 10);
+        int64_t count = strtoll(p, NULL, 10);
+        const char *unit = hundredths_take(p + digits, &fraction);
         unit += strspn(unit, " ");
         size_t length = strspn(unit, "abcdefghijklmnopqrstuvwxyz");
         int64_t unit_ms = unit_ms_of(unit, length);
-        if (unit_ms == 0 || count > ((int64_t)DURATION_MAX_DAYS * DAY_MS - *ms) / unit_ms)
+        if (unit_ms == 0 || count > MAX_MS / unit_ms)
             return NULL;
-        *ms += count * unit_ms;
+        total += (count * HUNDRED + fraction) * unit_ms;
         p = unit + length + strspn(unit + length, " ");
     } while (isdigit((unsigned char)*p));
-    return p;
+    *ms = total / HUNDRED;
+    return total % HUNDRED == 0 && total <= MAX_MS * HUNDRED ? p : NULL;
 }
 
 bool duration_parse(const char *text, int64_t unit_ms, int64_t *count)

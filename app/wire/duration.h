@@ -9,7 +9,7 @@
 static constexpr int DURATION_SECOND_MS = 1000;
 static constexpr int DURATION_MAX_DAYS = 36500;
 
-/* Reads whole numbers with units, such as 90s, 1h30m or "2 days", of up to DURATION_MAX_DAYS.
+/* Reads numbers with units, such as 90s, 1h30m, 1.5h or "2 days", of up to DURATION_MAX_DAYS.
  * False unless that is a whole number of units of unit_ms; *count is that number. */
 [[nodiscard]] bool duration_parse(const char *text, int64_t unit_ms, int64_t *count);
 

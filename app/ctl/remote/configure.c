@@ -73,7 +73,7 @@ static bool setting_write_rate(struct arena *arena, struct buf *out, const char 
     size_t length = strspn(period, digits);
     int64_t seconds = strtoll(period, NULL, 10);
     if ((length == 0 || period[length] != '\0') &&
-        !duration_parse(answer_format(arena, "%s%s", length == 0 ? "1" : "", period),
+        !duration_parse(answer_format(arena, "%s%s", strpbrk(period, digits) ? "" : "1", period),
                         DURATION_SECOND_MS, &seconds))
         return false;
     buf_printf(out, "{\"messages\":%lld,\"perSeconds\":%lld}", strtoll(text, NULL, 10),

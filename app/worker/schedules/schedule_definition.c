@@ -25,8 +25,9 @@ bool schedule_definition_start(struct schedule_definition *def, time_t after, st
 static bool interval_read(struct json_value every, struct arena *arena, int64_t *seconds,
                           struct err *err)
 {
-    struct slice text = every.type == JSON_STRING ? json_prose(every, arena) : (struct slice){0};
-    if (text.n == 0 || !isalpha((unsigned char)text.p[text.n - 1]))
+    struct slice text = every.type == JSON_STRING ? json_prose(every, arena) : SLICE_LITERAL("");
+    struct slice bare = slice_trim(text);
+    if (bare.n == 0 || !isalpha((unsigned char)bare.p[bare.n - 1]))
         return json_field_range(every, "everySeconds", 1, EVERY_MAX_S, seconds, err);
     if (memchr(text.p, '\0', text.n) == NULL &&
         duration_parse(arena_cstr(arena, text), DURATION_SECOND_MS, seconds) && *seconds >= 1 &&

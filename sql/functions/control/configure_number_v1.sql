@@ -4,6 +4,7 @@
 -- Returns:    it in that unit, perhaps with a fraction; NULL unless the whole text is understood
 -- Algorithm:  what has two meanings is not understood: M could be months, G a power of 1,000 or
 --             of 1,024, and three decimal places could be thousands.
+--             app/wire/duration.c reads the same durations, also where there is no database.
 create or replace function queen.configure_number_v1(p_text text, p_unit text)
 returns numeric
 language plpgsql immutable

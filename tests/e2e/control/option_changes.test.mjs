@@ -36,6 +36,24 @@ describe('a change of options', { concurrency: 3 }, () => {
         assert.deepEqual(ownOptions, { leaseTime: 120, rateLimit: { messages: 5, perSeconds: 3600 } });
     });
 
+    it('reads a duration as a schedule does, whose parser queenctl shares', async () => {
+        const queue = unique();
+        const units = { 1: 's sec secs second seconds', 60: 'm min mins minute minutes', 3600: 'h hr hour hours', 86400: 'd day days', 604800: 'w week weeks' };
+        const cases = [
+            ...Object.entries(units).flatMap(([seconds, names]) => names.split(' ').map((name) => [`50${name}`, 50 * seconds])),
+            ['90', 90], ['90000ms', 90], ['1.5h', 5400], ['1.05 h', 3780], ['0.25d', 21600], ['59.5s 499.5ms 0.5ms', 60],
+            ['1h30m', 5400], [' +1 h 30 m ', 5400], ['1w1d1h1m1s1000ms', 694862],
+            ...['1.500h', '1.h', '.5h', '1,5h', '1.5.5h', '1e2s', '0x10s', '1.5s', '1500ms', '1M', '1H', '1y', '1hrs', 'h', '1h30', '1h x', '-1h', '1h -5m',
+                '1h\t30m', '1m'.repeat(7), '9999w', `${'9'.repeat(18)}w`, `${'0'.repeat(18)}1h`].map((text) => [text, 400]),
+        ];
+        const read = [];
+        for (const [text] of cases) {
+            const option = await configure(queue, { retentionSeconds: text }), schedule = await tryPut(c.queen, queue, 's', { everySeconds: text, payload: 1 });
+            read.push([text, option.json.options?.retentionSeconds ?? option.status, schedule.json.everySeconds ?? schedule.status]);
+        }
+        assert.deepEqual(read, cases.map(([text, expected]) => [text, expected, expected]));
+    });
+
     it('refuses text that it does not understand, and changes nothing', async () => {
         const queue = unique();
         for (const [option, texts] of Object.entries({

@@ -134,7 +134,8 @@ describe('queenctl configure, search and schedule', { concurrency: 4 }, () => {
         const queue = unique();
         const { options } = await json(['configure', queue, 'rateLimit=100/m', 'leaseTime=1h30m', 'minPopWaitTime=2s']);
         assert.deepEqual([options.rateLimit, options.leaseTime, options.minPopWaitTime], [{ messages: 100, perSeconds: 60 }, 5400, 2000]);
-        for (const bad of ['rateLimit=100/', 'rateLimit=100/ms', 'leaseTime=1500ms', 'leaseTime=1M']) await ctl(['configure', queue, bad], { code: 1 });
+        assert.equal((await json(['configure', queue, 'rateLimit=100/1.5h'])).options.rateLimit.perSeconds, 5400);
+        for (const bad of ['rateLimit=100/', 'rateLimit=100/ms', 'rateLimit=100/.5h', 'leaseTime=1500ms', 'leaseTime=1M']) await ctl(['configure', queue, bad], { code: 1 });
         await deadLetters(c.queen, queue, ['a']);
         const listed = async (...range) => (await json(['dlq', 'list', queue, ...range])).messages.length;
         assert.deepEqual([await listed('--from', '-1h', '--to', '+1h'), await listed('--to', '2 days ago'), await listed('--to=now-1h')], [1, 0, 0]);
