@@ -2718,8 +2718,8 @@ paths:
               type: object
               oneOf: [{required: [subscriptionTimestamp]}, {required: [queue, where]}]
               properties:
-                queue: {type: string}
-                where: {type: [string, array, object]}
+                queue: {$ref: '#/components/schemas/Name', description: Only with where.}
+                where: {$ref: '#/components/schemas/Conditions'}
                 subscriptionTimestamp: {$ref: '#/components/schemas/Time', not: {const: ''}}
       responses:
         '200':
@@ -2736,6 +2736,7 @@ paths:
                   consumerGroup: {type: string}
                   newTimestamp: {type: string, format: date-time}
                   rowsUpdated: {type: integer}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/consumer-groups/{group}/queues/{queue}/seek:
     post:
@@ -4799,7 +4800,7 @@ paths:
                 namespace: {$ref: '#/components/schemas/Name'}
                 partitions: {type: array, maxItems: 1000, items: {$ref: '#/components/schemas/Name'}}
                 where:
-                  type: [string, array, object]
+                  $ref: '#/components/schemas/Conditions'
                   description: As for a reading queue, but also with the fields position and offset, and up to 256 values for in.
                 kinds: {type: array, maxItems: 16, items: {type: string, enum: [push]}}
                 shard:
@@ -5482,6 +5483,8 @@ paths:
                   key: {type: string}
                   expiresAt: {type: string, format: date-time}
                   expiresIn: {type: integer}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/whoami:
     get:
@@ -6945,7 +6948,7 @@ components:
         commitOnDelivery: {type: boolean}
         subscriptionMode: {type: string, enum: [all, new]}
         subscriptionFrom: {$ref: '#/components/schemas/Text'}
-        where: {type: [string, array, object, 'null']}
+        where: {anyOf: [{$ref: '#/components/schemas/Conditions'}, {type: 'null'}]}
         conflation: {type: boolean}
         autopilot: {type: boolean}
         batchRetries: {type: boolean}

@@ -55,6 +55,7 @@ const BEYOND_SCHEMA = [
     // A field that cannot apply beside another
     'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
     'txn differs', 'not both', 'applies to all acks', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
+    'give either cancelledId', 'where needs', 'expect needs an options object', 'queue would narrow', 'shard.index must be',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call
@@ -83,7 +84,7 @@ function stored(w, operation) {
         ['leaseId requiredLeases', [w.leaseId]], ['id', [w.letterId]], ['query_id', [w.queryId]],
         ['ns', ['ns']], ['key keys timerKey', [{ Timers: 't', Schedules: 's' }[operation.tags[0]] ?? 'k']],
         ['name', [operation.tags.includes('Traces') ? 'flow' : 'lock']],
-        ['from to since timestamp deliverAt subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
+        ['from', operation.operationId === 'readFeed' ? ['earliest', 'now', '1'] : TIMES], ['to since timestamp deliverAt subscriptionFrom subscriptionTimestamp', TIMES], ['payload', [PAYLOAD]],
         ['cron', ['0 0 29 2 *', '30 2 1 1 *']], ['timezone', ['UTC', 'Europe/Berlin']], ['text', ['mark']], ['header', ['a:b']],
     ].flatMap(([names, values]) => names.split(' ').map((name) => [name, values])));
 }
@@ -137,7 +138,8 @@ describe('Schemathesis', () => {
         const served = answers.filter(({ status }) => status === 200 || status === 201);
         t.diagnostic(`seed ${SEED}: ${answers.length} requests to ${operations.length} operations, ${served.length} served`);
         const unserved = operations.map((o) => o.operationId).filter((id) => !served.some(({ operation }) => operation === id));
-        assert.deepEqual(unserved, [], 'operations without a successful answer');
+        // Minting needs authentication, which is off here. tests/e2e/core/openapi.test.mjs checks its answer.
+        assert.deepEqual(unserved, ['mintToken'], 'operations without a successful answer');
         for (const kind of ['worker', 'flusher', 'keeper']) assert.deepEqual(c.instance.pids()[kind], pids[kind], `the ${kind} was restarted`);
     });
 

@@ -9,7 +9,7 @@ from typing import Any
 import requests
 import schemathesis
 from schemathesis import Case, CheckContext, HookContext, Response
-from schemathesis.core.failures import Failure
+from schemathesis.core.failures import Failure, ServerError
 from schemathesis.openapi.checks import RejectedPositiveData
 
 # The test writes plan.json into the working directory.
@@ -104,6 +104,9 @@ def after_call(context: HookContext, case: Case, response: Response) -> None:
 
 @schemathesis.hook
 def filter_failure(context: HookContext, failure: Failure, case: Case, response: Response) -> bool:
+    # Queen MQ's libraries expect this 503 for a position that the feed has not reached.
+    if isinstance(failure, ServerError):
+        return '"code":"feed_position_ahead"' not in response.text
     if not isinstance(failure, RejectedPositiveData):
         return True
     return not any(re.search(rule, response.text) for rule in PLAN["beyondSchema"])

@@ -55,7 +55,6 @@ describe('answers with payloads', () => {
         'one job': () => c.queen.get('/api/v1/jobs/jobs/m'),
         'the feed': () => c.queen.post('/api/v1/feed', { queues: ['big'], from: 'earliest' }),
         'fetches': () => c.queen.post('/api/v1/fetch', { entries: [{ queue: 'big', offset: 0 }] }),
-        'the feed': () => c.queen.post('/api/v1/feed', { from: 'earliest', queues: ['big'] }),
     })) {
         it(`wait for room: ${name}`, async () => {
             for (const { status, body } of await answersWithinBound(send)) assert.deepEqual([status, body.includes(payload.slice(0, 100))], [200, true]);
