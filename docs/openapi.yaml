@@ -1563,7 +1563,7 @@ paths:
                   partitionsReady: {type: integer}
                   conflation: {type: boolean}
                   effectivePending: {type: integer}
-                  filtered: {const: true}
+                  filtered: {type: boolean, description: Present only for a filtered group.}
                   where: {type: string, description: The condition of a filtered group.}
                   waitingRetries: {type: integer, description: 'Messages with a retry that waits for its time, if there are any. pending includes them, each once.'}
                   expiredUnread: {$ref: '#/components/schemas/ExpiredUnread'}
@@ -2619,7 +2619,7 @@ paths:
                   timestamp: {type: string, format: date-time}
                   paused: {type: boolean}
                   queuePaused: {type: boolean}
-                  filtered: {const: true}
+                  filtered: {type: boolean, description: Present only for a filtered group.}
                   where: {type: string, description: The condition of a filtered group.}
                   awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
                   options: {$ref: '#/components/schemas/GroupOptions', description: All that are in force}
@@ -2765,7 +2765,7 @@ paths:
                   queueName: {type: string}
                   seekToEnd: {type: boolean}
                   targetTimestamp: {type: [string, 'null'], format: date-time}
-                  filtered: {const: true}
+                  filtered: {type: boolean, description: Present only for a filtered group.}
                   partitionsUpdated: {type: integer}
                   dryRun: {type: boolean}
                   partitions: {type: integer}
@@ -2804,7 +2804,7 @@ paths:
                   partitionName: {type: string}
                   seekToEnd: {type: boolean}
                   targetTimestamp: {type: [string, 'null'], format: date-time}
-                  filtered: {const: true}
+                  filtered: {type: boolean, description: Present only for a filtered group.}
                   targetOffset: {type: integer, description: 'Only in a seek to an offset: the next offset that the group receives.'}
                   updated: {type: boolean}
                   dryRun: {type: boolean}
@@ -6910,7 +6910,7 @@ components:
         partitionsClaimed: {type: integer}
         conflation: {type: boolean}
         conflationConflict: {type: boolean}
-        filtered: {const: true}
+        filtered: {type: boolean, description: Present only for a filtered group.}
         paused: {type: boolean}
         autopilot:
           type: object
@@ -7904,7 +7904,7 @@ components:
         conflation: {type: boolean}
         paused: {type: boolean, description: Present only when true.}
         queuePaused: {type: boolean, description: Present only when true.}
-        filtered: {const: true}
+        filtered: {type: boolean, description: Present only for a filtered group.}
         where: {type: string, description: The condition of a filtered group.}
         awaitsFirstPop: {$ref: '#/components/schemas/AwaitsFirstPop'}
         ownOptions: {$ref: '#/components/schemas/GroupOptions'}

@@ -45,7 +45,7 @@ const BEYOND_SCHEMA = [
     // The name and the options of the queue
     'schedule .*: queue is empty', 'flow needs a job queue', 'expectedOffset needs a partition', 'needs an expectedOffset', 'previousTs has no record', 'previousTs belongs in', 'partitionId and expectedPartitionId differ', 'the queue has the option spread',
     // The grammar of conditions, the other queues that a reader names, and the options that need from
-    'bad_where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
+    'bad_where', 'bad body: where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',
     // Definitions share the schema of a queue file, and only a framed pop can supply a partition's number
     'groups belong in POST', 'each of partition_ids must be a partitionId',
     // One query parameter depends on another
@@ -55,7 +55,7 @@ const BEYOND_SCHEMA = [
     // A field that cannot apply beside another
     'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
     'txn differs', 'not both', 'applies to all acks', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
-    'give either cancelledId', 'where needs', 'expect needs an options object', 'queue would narrow', 'shard.index must be',
+    'give either cancelledId', 'where needs', 'expect (needs an options object|has the unknown option)', 'queue would narrow', 'shard.index must be',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // Rules over all operations of a call
