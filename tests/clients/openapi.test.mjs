@@ -138,7 +138,7 @@ describe('Schemathesis', () => {
         const served = answers.filter(({ status }) => status === 200 || status === 201);
         t.diagnostic(`seed ${SEED}: ${answers.length} requests to ${operations.length} operations, ${served.length} served`);
         const unserved = operations.map((o) => o.operationId).filter((id) => !served.some(({ operation }) => operation === id));
-        // Minting needs authentication, which is off here. tests/e2e/core/openapi.test.mjs checks its answer.
+        // Minting needs authentication, which is off here. tests/e2e/core/client_tokens.test.mjs covers it.
         assert.deepEqual(unserved, ['mintToken'], 'operations without a successful answer');
         for (const kind of ['worker', 'flusher', 'keeper']) assert.deepEqual(c.instance.pids()[kind], pids[kind], `the ${kind} was restarted`);
     });
