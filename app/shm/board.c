@@ -138,6 +138,13 @@ static bool list_has_few(const struct board_visit *v, const struct board_list *l
                                  share < terms.few + list_count_busy(v, list, trust, now));
 }
 
+static bool list_last_has_more(const struct board_visit *v, const struct board_list *list,
+                               enum board_state state)
+{
+    const struct board_entry *last = board_entry_at(v, list->queues[state].last);
+    return last != NULL && last->more;
+}
+
 static void list_take(const struct board_visit *v, struct board_list *list, struct board_head *head,
                       uint64_t trust, struct board_terms terms, struct board_turn *turn)
 {
@@ -195,6 +202,8 @@ static void list_take(const struct board_visit *v, struct board_list *list, stru
     } else if (serves) {
         turn->answer = BOARD_EMPTY;
         turn->contested = list->queues[ENTRY_CLAIMED].first != 0 && now - list->shared < trust;
+        turn->held_backlog =
+            list_last_has_more(v, list, ENTRY_CLAIMED) || list_last_has_more(v, list, ENTRY_LEASED);
         turn->sure = sure && !(terms.peek && list_claims_uncounted_jobs(v, list));
         turn->again_ms = turn->ask ? (int64_t)(trust / MS) : list_pause_ms(list, sure, now);
         int64_t idle_ms = idle_pause_ms(now - list->began, trust, counts);

@@ -38,6 +38,7 @@ struct board_turn {
     bool sure;             /* BOARD_EMPTY: PostgreSQL's last answer still holds */
     bool blocked;          /* BOARD_EMPTY: a pause or a limit is in the way */
     bool contested;        /* BOARD_EMPTY: claims without a lease take turns on a backlog */
+    bool held_backlog;     /* BOARD_EMPTY: the latest claim or lease has messages behind it */
     bool known;            /* PostgreSQL has found the group registered on the queue */
     /* With a partition: since when it waits for its turn (clock_mono_us()). 0 if only PostgreSQL
      * knows, because the host has not seen it become ready. */

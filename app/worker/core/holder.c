@@ -33,7 +33,7 @@ struct holder holder_after(const struct request *r, struct slice lease)
     return (struct holder){.tenant = *scope_tenant(scope_of(r)), .key = tag};
 }
 
-struct uuid holder_new_lease(const struct holder *holder, bool of_sqs)
+struct uuid holder_new_lease(const struct holder *holder, enum lease_kind kind)
 {
     struct uuid id = uuid_v7();
     uint64_t tag = holder->key & TAG_MASK;
@@ -41,7 +41,7 @@ struct uuid holder_new_lease(const struct holder *holder, bool of_sqs)
     id.bytes[3] = (uint8_t)(tag >> 28);
     id.bytes[4] = (uint8_t)(tag >> 20);
     id.bytes[5] = (uint8_t)(tag >> 12);
-    id.bytes[6] = (uint8_t)((of_sqs ? 0x80U : 0x70U) | ((tag >> 8) & 0x0fU));
+    id.bytes[6] = (uint8_t)((unsigned)kind << 4 | ((tag >> 8) & 0x0fU));
     id.bytes[7] = (uint8_t)tag;
     return id;
 }

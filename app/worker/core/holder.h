@@ -23,13 +23,20 @@ struct holder holder_of(const struct request *r, struct slice sent);
  * It has only a tag then, whose name the lease's pop has stored. */
 struct holder holder_after(const struct request *r, struct slice lease);
 
-/* Mints a lease id, a UUID of version 7, or of version 8 for SQS (lease_is_of_sqs_v1):
+/* The version digit of a lease id, which tells SQL who has taken the lease. */
+enum lease_kind {
+    LEASE_OF_CONSUMER = 0x7,
+    LEASE_OF_SQS = 0x8,      /* lease_is_of_sqs_v1 */
+    LEASE_OF_AUTO_ACK = 0xc, /* lease_is_of_auto_ack_v1; the worker itself ends it */
+};
+
+/* Mints a lease id, a UUID whose version is its kind:
  *
  *     mmmmmmtt-tttt-7ttt-rrrr-rrrrrrrrrrrr
  *
  * m is the end of the time in milliseconds, so that new ids are neighbours in an index. t is the
  * tag (lease_tag_v1). r has 62 random bits, because the id lets its holder ack. */
-struct uuid holder_new_lease(const struct holder *holder, bool of_sqs);
+struct uuid holder_new_lease(const struct holder *holder, enum lease_kind kind);
 
 /* The tag as lease_holders has it, in `text`. */
 struct slice holder_tag(const struct holder *holder, char text[HOLDER_TAG_SIZE + 1]);

@@ -70,6 +70,9 @@ enum pop_policy {
 /* SQL gives this retry time for rows that another call has locked. */
 enum { POP_SOON_MS = 20 };
 
+/* And this one while a pop with autoAck holds a lease only to decrypt its batch. */
+enum { POP_TURN_MS = 5 };
+
 /* When to try again, according to the entries that have given nothing. */
 struct pop_recheck {
     int64_t after_ms; /* 0: at once; -1: after a wake-up */
@@ -249,7 +252,11 @@ static inline struct slice pop_call_lease(const struct pop_call *call)
  * without its client having been told. */
 static inline void pop_call_change_lease(struct pop_call *call)
 {
-    call->lease_id = holder_new_lease(&call->request->holder, call->request->of_sqs);
+    const struct pop_request *request = call->request;
+    enum lease_kind kind = request->auto_ack ? LEASE_OF_AUTO_ACK
+                           : request->of_sqs ? LEASE_OF_SQS
+                                             : LEASE_OF_CONSUMER;
+    call->lease_id = holder_new_lease(&request->holder, kind);
     uuid_format(&call->lease_id, call->lease_text);
 }
 

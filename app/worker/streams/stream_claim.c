@@ -41,7 +41,7 @@ static bool claim_read_holder(struct admin_call *call, struct json_value consume
     if (!json_field_text(consumer, "consumer", arena, &sent, err) || !holder_check(sent, err))
         return false;
     struct holder holder = holder_of(call->r, sent);
-    struct uuid lease = holder_new_lease(&holder, false);
+    struct uuid lease = holder_new_lease(&holder, LEASE_OF_CONSUMER);
     call->text[3] = id_text(&lease, arena);
     call->text[4] = id_text(&holder.tenant, arena);
     call->text[5] = holder_tag(&holder, arena_alloc(arena, HOLDER_TAG_SIZE + 1));

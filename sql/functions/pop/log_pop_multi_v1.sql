@@ -139,9 +139,12 @@ begin
         from queen.log_pop_take_v1(array(select generate_series(1, cardinality(v_target_ids))), v_target_ids,
                                    v_target_partitions, v_target_groups, v_claim_targets, v_budgets,
                                    v_max_partitions, v_known_claims, v_known_ids) as t;
-        exit when v_claims is not null or v_try = 2 or false = all (p_auto_ack)
-            or array_position(v_registered, null) is not null;
-        exit when not queen.pop_auto_ack_await_v1(v_claim_targets, p_auto_ack, v_target_ids, v_target_partitions, v_target_groups);
+        exit when v_claims is not null or v_try = 2 or array_position(v_registered, null) is not null
+            or false = all (p_auto_ack)
+               and not queen.lease_is_of_auto_ack_v1(array_to_string(p_workers, ' '));
+        exit when not queen.pop_auto_ack_await_v1(
+            v_claim_targets, p_auto_ack, p_workers, v_target_ids, v_target_partitions,
+            v_target_groups);
     end loop;
     if v_holds is not null and v_claims is not null then
         select * into v_holds, v_claims, v_partitions

@@ -3,7 +3,7 @@
 -- Parameters: p_queue_ids, p_partition (NULL = any), p_group
 --             p_after, p_upto  as of log_pop_pending_v2; NULL = no bound
 -- Returns:    milliseconds, at least 20; 0 = cursor rows were missing and are being made; NULL = nothing is
---             pending
+--             pending; 5 = a pop with autoAck is having its turn (log_auto_ack_turn_runs_v1)
 -- Algorithm:  the earliest claimable_at of log_pop_pending_v2; what is claimable already is locked by
 --             another call right now: 20 ms. On the way, missing cursors are made, a new group is seeded a step
 --             further, a cursor whose pending segments were all deleted is sealed to last_offset, and finished
@@ -18,6 +18,7 @@ language plpgsql
 as $$
 declare
     c_soon constant int := 20;       -- ms
+    c_turn constant int := 5;        -- ms
     c_seeding constant int := 100;   -- ms
     c_most constant int := 250;      -- partitions that one call mends
     v_now constant timestamptz := clock_timestamp();
@@ -29,6 +30,7 @@ declare
     v_held uuid[];
     v_seeding bigint;                -- a group's id
     v_lags boolean;
+    v_turn_runs boolean;
 begin
     -- The seeding is read before the list, or a step that commits in between would be seen in neither.
     if p_partition is null then
@@ -53,8 +55,10 @@ begin
            array_agg(distinct k.queue_id) filter (where k.missing),
            array_agg(k.partition_id) filter (where k.behind and k.claimable_at is null),
            array_agg(k.partition_id) filter (where k.finished),
-           array_agg(k.partition_id) filter (where k.claimable_at > k.shelve_after)
-    into v_at, v_missing, v_missing_queues, v_gone, v_finished, v_held
+           array_agg(k.partition_id) filter (where k.claimable_at > k.shelve_after),
+           bool_or(queen.log_auto_ack_turn_runs_v1(k.partition_id, p_group, v_now))
+               filter (where queen.lease_is_of_auto_ack_v1(k.holder))
+    into v_at, v_missing, v_missing_queues, v_gone, v_finished, v_held, v_turn_runs
     from (select * from queen.log_pop_pending_v2(p_queue_ids, p_partition, p_group, v_now, coalesce(p_after, 0),
                                                  coalesce(p_upto, 9223372036854775807)) offset 0) as k;
 
@@ -97,7 +101,8 @@ begin
         end if;
         v_at := least(v_at, v_now + c_seeding * interval '1 millisecond');
     end if;
-    return case when v_at is not null
+    return case when v_turn_runs then c_turn
+                when v_at is not null
                 then least(greatest(ceil(1000 * extract(epoch from v_at - v_now)), c_soon), 2147483647)::int end;
 end
 $$;

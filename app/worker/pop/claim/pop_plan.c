@@ -110,7 +110,7 @@ static struct pop_plan plan_partition(struct pop_call *call)
         break;
     }
     /* A search waits for its turn. A parked poll would only get one by chance. */
-    if (turn.contested && pop_call_auto_commits(call))
+    if (call->attempt.commits_late ? turn.held_backlog : turn.contested && call->request->auto_ack)
         return plan_step(POP_SEARCH_ONE);
     /* A refresh reads a large queue in parts, and the next part is cheaper than a search. */
     if (!call->request->wait && turn.from != BOARD_START && pop_refresh_await(call))

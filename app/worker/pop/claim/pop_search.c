@@ -121,7 +121,8 @@ static bool call_can_follow(const struct pop_call *call, const struct pop_call *
            key->queue == other->queue && key->group == other->group;
 }
 
-/* Marks the calls that got nothing, while another with autoAck has left messages for them. */
+/* Marks the calls that got nothing, while another with autoAck has left messages for them. If
+ * that one still has its lease, the next search of one queue waits for it in SQL. */
 static void search_find_followers(const struct pop_search *search, const PGresult *r,
                                   bool follows[static POP_SEARCH_MAX])
 {
@@ -129,11 +130,12 @@ static void search_find_followers(const struct pop_search *search, const PGresul
     size_t count = 0;
     for (int row = 0; row < PQntuples(r); row++) {
         size_t i = (size_t)pg_get_int4(r, row, POP_CLAIM) - 1;
-        if (i >= search->count || !pop_call_auto_commits(search->calls[i]))
+        if (i >= search->count || !search->calls[i]->request->auto_ack)
             continue;
         const struct pop_call *call = search->calls[i];
         int64_t retry_ms = pop_row_retry_ms(r, row);
         if (row_is_empty(r, row)) {
+            follows[i] = retry_ms == POP_TURN_MS && call->attempt.step == POP_SEARCH_ONE;
             for (size_t k = 0; k < count && retry_ms > 0 && retry_ms <= POP_SOON_MS; k++)
                 follows[i] |= call_can_follow(call, leaders[k]);
         } else if (retry_ms == 0 && !pop_row_is_job(r, row) &&

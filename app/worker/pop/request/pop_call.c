@@ -194,15 +194,27 @@ static void call_end_empty(struct pop_call *call)
 
 /* An attempt has found nothing */
 
+/* The short deadline of a pop without wait is meant for an outage, which this is not. */
+static void call_extend_deadline(struct pop_call *call)
+{
+    const struct pop_request *request = call->request;
+    uint64_t patient_ms = request->started_ms + (uint64_t)call->w->settings.request_timeout_ms;
+    if (!request->wait && !request->of_ack && call->wait.deadline_ms < patient_ms)
+        call->wait.deadline_ms = patient_ms;
+    call_set_timer(call, call->wait.deadline_ms);
+}
+
 /* A pop without wait must not answer "empty" only because SQL was still creating a new group's
  * cursors (a retry time of 0), or because rows were locked. It backs off, for pauses that double.
- * Returns whether it does. */
+ * Another pop's turn shows that the backlog is moving, so the pauses start over. Returns whether
+ * it backs off. */
 static bool call_back_off(struct pop_call *call, int64_t retry_after_ms)
 {
     uint64_t now = loop_now_ms(call->w->loop);
     bool seeding = retry_after_ms == 0;
     uint64_t *since_ms = seeding ? &call->wait.seeding_since_ms : &call->wait.locked_since_ms;
-    if (*since_ms == 0)
+    bool awaits_turn = call->request->auto_ack && retry_after_ms == POP_TURN_MS;
+    if (*since_ms == 0 || awaits_turn)
         *since_ms = now;
     uint64_t spent_ms = now - *since_ms;
     if (call->request->trusts_board || call->client == NULL || call->w->stopping)
@@ -211,8 +223,10 @@ static bool call_back_off(struct pop_call *call, int64_t retry_after_ms)
     if (retry_after_ms < 0 || retry_after_ms > POP_SOON_MS ||
         spent_ms >= (seeding ? POP_SEEDING_MS : locked_ms))
         return false;
+    if (awaits_turn)
+        call_extend_deadline(call);
     call_move(call, POP_BACKING_OFF);
-    call_set_timer(call, now + 1 + spent_ms);
+    call_set_timer(call, now + (awaits_turn ? POP_TURN_MS : 1 + spent_ms));
     return true;
 }
 
@@ -269,16 +283,6 @@ static void call_retry(struct pop_call *call, enum pop_step step)
     call_queue(call, step, AT_FRONT);
     if (late || call->client == NULL)
         call_end_empty(call);
-}
-
-/* The short deadline of a pop without wait is meant for an outage, which this is not. */
-static void call_extend_deadline(struct pop_call *call)
-{
-    const struct pop_request *request = call->request;
-    uint64_t patient_ms = request->started_ms + (uint64_t)call->w->settings.request_timeout_ms;
-    if (!request->wait && !request->of_ack && call->wait.deadline_ms < patient_ms)
-        call->wait.deadline_ms = patient_ms;
-    call_set_timer(call, call->wait.deadline_ms);
 }
 
 /* The ready board was wrong. The call asks it again, and in the end lets SQL search. */
