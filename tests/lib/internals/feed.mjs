@@ -21,5 +21,7 @@ export const feedBehindSql = (tenant) => `
     do $$ begin while (queen.feed_step_v1(${literal(tenant)}, 1)).last_position = 0 loop end loop; end $$;
     commit; begin`;
 
-/** Leaves all steps to the readers. */
-export const stopFeedSteps = (server) => patchFunction(server, 'feeds_step_v1', BODY_BEGIN, (begin) => `${begin} return 0;`);
+/** Leaves every feed's turn to its readers. */
+export async function stopFeedSteps(server) {
+    for (const name of ['feeds_step_v1', 'feed_purge_v1']) await patchFunction(server, name, BODY_BEGIN, (begin) => `${begin} return 0;`);
+}
