@@ -47,6 +47,18 @@ export const ADMITTED = [
         changelog: '`X-Queen-Scope` was ignored',
     },
     {
+        file: 'tests/e2e/docs/migration.test.mjs',
+        test: 'answers the missing routes with the status in the table',
+        error: /405 !== 404/,
+        changelog: '`/api/v1/feed` no longer answers 404',
+    },
+    {
+        file: 'tests/e2e/docs/migration.test.mjs',
+        test: 'refuses where on a pop and on a subscription',
+        error: /404 !== 400/,
+        changelog: 'A pop with `where` makes a',
+    },
+    {
         file: 'tests/e2e/core/identity.test.mjs',
         test: 'Supabase',
         error: /Insufficient permissions/,

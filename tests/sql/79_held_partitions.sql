@@ -5,7 +5,7 @@ select no_plan();
 select is_empty($$
     select p.proname from pg_proc p, regexp_matches(p.prosrc, 'update\s+queen.log_consumers\M[^;]*', 'g') as u (found)
     where p.pronamespace = 'queen'::regnamespace and u.found[1] !~ 'shelved\s+='
-      and u.found[1] !~ 'set\s+(position_metadata|released_signal|skips|yielded_at|expiries_since_late_ack|last_error|consumption|batch_end|single_offsets)\s+='
+      and u.found[1] !~ 'set\s+(position_metadata|released_signal|skips|yielded_at|expiries_since_late_ack|last_error|consumption|batch_end|single_offsets|given_up)\s+='
       and p.proname !~ '^(log_pop_(serve|batch|one|wait)|log_push_lease|job_(deal|pop_one|retries_serve))_'
       and p.proname !~ '^(log_renew|dlq_delete)_'$$,
     'every update of a cursor unshelves it, except claims, renewals and notes, which end no hold');

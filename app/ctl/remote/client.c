@@ -55,11 +55,13 @@ static size_t client_receive_header(const char *line, size_t size, size_t count,
 {
     const struct slice name = SLICE_LITERAL("Queen-Warning:");
     const struct slice drained = SLICE_LITERAL("Queen-Drained:");
+    const struct slice basic = SLICE_LITERAL("WWW-Authenticate: Basic");
     const struct slice note = SLICE_LITERAL(INPUT_NOTE);
     const struct slice protection = SLICE_LITERAL("is protected and was not changed");
     struct client *client = context;
     size_t length = size * count;
     client->drained |= length > drained.n && strncasecmp(line, drained.p, drained.n) == 0;
+    client->asked_for_password |= length > basic.n && strncasecmp(line, basic.p, basic.n) == 0;
     if (length > name.n && strncasecmp(line, name.p, name.n) == 0) {
         struct slice text = slice_trim((struct slice){line + name.n, length - name.n});
         bool is_note = text.n > note.n && memcmp(text.p, note.p, note.n) == 0;
@@ -243,19 +245,10 @@ static int client_exit_code(const struct client *client)
                                                                             : CTL_FAILED;
 }
 
-/* The broker never asks for a password, so this is a web server in front of it. */
-static bool client_lacks_password(const struct client *client)
-{
-    struct curl_header *challenge;
-    return client->status == 401 &&
-           curl_easy_header(client->channel.curl, "WWW-Authenticate", 0, CURLH_HEADER, -1,
-                            &challenge) == CURLHE_OK &&
-           strncasecmp(challenge->value, "Basic", strlen("Basic")) == 0;
-}
-
 static bool client_read_answer(struct client *client)
 {
-    if (client_lacks_password(client))
+    /* The broker never asks for a password, so this is a web server in front of it. */
+    if (client->status == 401 && client->asked_for_password)
         return err_set(&client->error,
                        "the web server needs a valid user and password (HTTP 401); give no token, "
                        "and write USER:PASSWORD@ before the host in QUEENCTL_URL or --url");
@@ -307,7 +300,7 @@ CURL *client_prepare(struct client *client, const char *method, struct slice bod
     buf_clear(&client->received);
     client->answer = (struct json_value){0};
     client->status = 0;
-    client->warned_protected = client->drained = false;
+    client->warned_protected = client->drained = client->asked_for_password = false;
     channel_begin(&client->channel, client->repeatable);
     return curl;
 }

@@ -14,6 +14,7 @@ struct client {
     bool in_doubt;            /* it failed, but may have changed something */
     bool warned_protected;    /* it warned that a protected queue was not changed */
     bool drained;             /* it had the header Queen-Drained */
+    bool asked_for_password;  /* it had the challenge Basic */
     struct err error;         /* why it failed */
     int exit_code;            /* to use if the command fails now */
     const char *expected_warning; /* a warning that contains this is not shown */

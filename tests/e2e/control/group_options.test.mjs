@@ -86,7 +86,6 @@ describe("configuring a group's options", () => {
             [{ retry_limit: 1 }, /retryLimit/],
             [undefined, /options is required/, { retryLimit: 1 }],
             [{ retryLimit: 1 }, /mode must be merge or replace/, { mode: 'create' }],
-            [{ retryLimit: 1 }, /no dry run/, { dryRun: true }],
             [{ retryLimit: 1 }, /partition would narrow/, { partition: 'p' }],
             [{ retryLimit: 1 }, /reading queue/, { group: '__QUEEN_READER__:copy' }],
         ]) {

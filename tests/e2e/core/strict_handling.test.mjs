@@ -58,6 +58,8 @@ describe('strict handling', () => {
                 const w = changes ? await strictCaller({ 'x-queen-tenant': randomUUID() }) : operator;
                 const state = changes && await snapshot(w);
                 const cases = requests?.(w) ?? [[path, null, SWITCHES[route]]];
+                // Minting needs authentication, and refuses an unknown field in any case (client_tokens.test.mjs).
+                if (route === 'POST api/v1/tokens') return assert.equal((await w.send(method, path, cases[0][2])).status, 409);
                 for (const [target, , body] of cases) {
                     assertRefused(await w.send(method, `${target}${target.includes('?') ? '&' : '?'}colour=red`, body), /colour|query/, target);
                     if (body === undefined) assertRefused(await w.send(method, target, { colour: 'red' }), /colour|body/, target);
