@@ -324,13 +324,10 @@ static const struct command commands[] = {
     {TASK_ACCESS, "token",
      "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--grant GRANT]... [--tenant TENANT]",
      "Print a token signed with JWT_SECRET.\n"
-     "ROLE is admin, read-write, read-only or write-only.\n"
-     "With tenants, it can also be operator.\n"
+     "ROLE is admin, read-write, read-only, write-only or, with tenants, operator.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.\n"
-     "--grant confines it to operations. Each GRANT has one of these forms:\n"
-     "  queue=NAME[,partition=NAME][,group=NAME],ops=produce,consume\n"
-     "  kv=NAMESPACE[,key=KEY],ops=read,write\n"
-     "  timers=QUEUE[,key=KEY][,partition=NAME],ops=read,write",
+     "A GRANT is queue=NAME[,partition=NAME][,group=NAME],ops=produce,consume\n"
+     "or {kv=NAMESPACE|timers=QUEUE}[,key=KEY],ops=read,write.",
      mint_command},
     {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> | id NAME",
      "List the tenants, or delete all data of one.\n"

@@ -2,7 +2,6 @@
 #include "worker/access/audit.h"
 
 #include "worker/access/gate.h"
-#include "worker/access/sign_on.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -42,7 +41,7 @@ static void audit_write(const struct audit *audit, const char *outcome, int stat
         {"address", request_head(r)->address},
         /* Not "request_id": a search for that field finds the line that explains a failure. */
         {"request", request_head(r)->id},
-        {"subject", sign_on_subject(r)},
+        {"subject", scope_subject(r)},
         {"token_subject", request_head(r)->user.n > 0 ? scope_caller(r)->subject : none},
         {"minted_by", caller_minted_by(scope_caller(r))},
     };

@@ -62,9 +62,3 @@ bool sign_on_is_complete(const struct request *r)
 {
     return request_head(r)->user.n > 0 && request_head(r)->role.n > 0;
 }
-
-struct slice sign_on_subject(const struct request *r)
-{
-    struct slice user = request_head(r)->user;
-    return user.n > 0 ? user : scope_caller(r)->subject;
-}

@@ -25,7 +25,4 @@ bool sign_on_allows(const struct request *r, enum access access);
 /* Whether nginx has passed on both a name and a role. Only those can stand in for a token. */
 bool sign_on_is_complete(const struct request *r);
 
-/* Who acts: the passed user, or else the token's subject. May be empty. */
-struct slice sign_on_subject(const struct request *r);
-
 #endif

@@ -137,7 +137,7 @@ static const char *tenancy_role_name(const struct caller *caller)
 void tenancy_handle_whoami(const struct route_call *c)
 {
     const struct caller *caller = c->caller;
-    struct slice subject = sign_on_subject(c->r);
+    struct slice subject = scope_subject(c->r);
     bool on = tenancy_is_on(c);
     enum access chooser = tenancy_by_claim(c) ? ACCESS_OPERATOR : ACCESS_ADMIN;
     struct uuid tenant = tenancy_tenant(c);

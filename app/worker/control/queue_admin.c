@@ -13,7 +13,6 @@
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
-#include "worker/access/sign_on.h"
 #include "worker/call/confirm.h"
 #include "worker/control/option_names.h"
 #include "worker/control/reader_options.h"
@@ -263,7 +262,7 @@ struct admin_call *queue_delete_call(struct worker *w, struct request *r, struct
     /* It may take long: others, the health check for instance, must not wait for it. */
     struct admin_call *call = admin_call_new(w, r, &delete_statement, delete_build);
     call->text[0] = queue;
-    call->text[1] = sign_on_subject(r);
+    call->text[1] = scope_subject(r);
     call->render = delete_render;
     call->audit = AUDIT_BEGIN(call, "queue.delete", {"queue", queue});
     return call;

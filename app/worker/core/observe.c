@@ -9,7 +9,7 @@
 #include "shm/route_stats.h"
 #include "wire/json.h"
 #include "wire/uri.h"
-#include "worker/access/sign_on.h"
+#include "worker/core/scope.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,7 +119,7 @@ static void failure_log(struct request *r, int status, struct slice reason, stru
         {"status", slice_of(code)},
         {"queue", queue_of(r, key.route)},
         {"reason", answer.n > 0 ? member_text(r, json_or_absent(answer), "error") : reason},
-        {"subject", sign_on_subject(r)},
+        {"subject", scope_subject(r)},
         {"minted_by", caller_minted_by(scope_caller(r))},
     };
     logger_redeem(&ticket, fields, sizeof fields / sizeof *fields);

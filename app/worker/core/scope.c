@@ -221,3 +221,9 @@ const struct caller *scope_caller(const struct request *r)
     const struct caller *caller = request_identity(r);
     return caller != NULL ? caller : &without_authentication;
 }
+
+struct slice scope_subject(const struct request *r)
+{
+    struct slice user = request_head(r)->user;
+    return user.n > 0 ? user : scope_caller(r)->subject;
+}

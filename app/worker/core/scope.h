@@ -25,6 +25,9 @@ struct scope *scope_of(const struct request *r);
 /* The caller of an admitted request. It lives as long as the request. */
 const struct caller *scope_caller(const struct request *r);
 
+/* Who acts: the user that nginx has passed on, or else the token's subject. May be empty. */
+struct slice scope_subject(const struct request *r);
+
 const struct uuid *scope_tenant(const struct scope *scope);
 
 /* Whether grants or a queues claim limit the request. */

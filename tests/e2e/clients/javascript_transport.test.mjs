@@ -95,7 +95,7 @@ describe('transport of the JavaScript client', () => {
         const at = relay.seen.length;
         await assert.rejects(relayed.post('/api/v1/push', { items: [{ queue: 'q' }] }), (e) => e.status === 400 && /payload/.test(e.message));
         await assert.rejects(relayed.get('/api/v1/no-such-route'), { status: 404, message: 'Not Found', code: 'no_such_route' });
-        await assert.rejects(relayed.post('/api/v1/feed', { queue: 'q' }), { status: 404 });
+        await assert.rejects(relayed.post('/api/v1/connectors', { queue: 'q' }), { status: 404 });
         assert.equal(relay.seen.length, at + 3);
         assert.deepEqual(await relayed.pop(null, {}), []);
     });

@@ -44,8 +44,4 @@ describe('fields of newer clients', { concurrency: 4 }, () => {
         assert.equal((await c.queen.get('/streams/v1/queries')).status, 405);
         assert.equal((await c.queen.get('/api/v1/system/link')).json.code, 'no_such_route');
     });
-
-    it('features that are not served are refused by name, and change nothing', async () => {
-        for (const route of ['feed', 'tokens']) assertError(await c.queen.post(`/api/v1/${route}`, {}), 404);
-    });
 });

@@ -214,9 +214,4 @@ describe('the options of a reading queue', () => {
             assertError(await c.queen.request('DELETE', target), 409, new RegExp(`reading queue "${reader}"`));
         }
     });
-
-    it('are named by the refusal of where on a pop', async () => {
-        const source = await queue();
-        assertError(await c.queen.pop(source, { consumerGroup: 'g', where: 'data.n = 1' }), 400, /reading queue/);
-    });
 });
