@@ -10,9 +10,9 @@
 #include "worker/access/gate.h"
 #include "worker/access/grant_guard.h"
 #include "worker/call/cursor_move.h"
-#include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
 #include "worker/control/group_filter.h"
+#include "worker/wait/filter_wait.h"
 #include "worker/wait/wake.h"
 
 enum { LAGGING_DEFAULT_SECONDS = 3600 };

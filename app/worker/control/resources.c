@@ -7,8 +7,8 @@
 #include "worker/access/audit.h"
 #include "worker/access/grant_guard.h"
 #include "worker/call/cursor_move.h"
-#include "worker/call/filter_wait.h"
 #include "worker/call/report.h"
+#include "worker/wait/filter_wait.h"
 #include "worker/wait/wake.h"
 
 static const char queue_not_found[] = "Queue not found";

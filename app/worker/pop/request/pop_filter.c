@@ -3,10 +3,10 @@
 
 #include "base/logger.h"
 #include "worker/admission/admission.h"
-#include "worker/call/filter_wait.h"
 #include "worker/core/queue_list.h"
 #include "worker/pop/request/pop_call.h"
 #include "worker/pop/request/pop_request.h"
+#include "worker/wait/filter_wait.h"
 
 enum { MOST_RESTARTS = 3 }; /* after the group was deleted, or became filtered */
 

@@ -1,5 +1,5 @@
 /* The pop of a filtered group: an ordinary call on the group's hidden queue, after the wait of
- * call/filter_wait.h.
+ * wait/filter_wait.h.
  *
  * A pop without `where` starts as a plain one, unless the worker's list names its group. SQL then
  * refuses it with POP_FILTERED. */

@@ -1,5 +1,5 @@
 /* Looks at the group's place after pauses that grow with the age of the wait. */
-#include "worker/call/filter_wait.h"
+#include "worker/wait/filter_wait.h"
 
 #include "base/named_timer.h"
 #include "fcgi/request_input.h"
