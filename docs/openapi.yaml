@@ -4791,6 +4791,7 @@ paths:
           application/json:
             schema:
               type: object
+              additionalProperties: false
               properties:
                 from:
                   description: The first position. The default is now.
@@ -4807,6 +4808,7 @@ paths:
                   type: object
                   description: Only the partitions whose name's 32-bit FNV-1a hash, modulo count, is index.
                   required: [count, index]
+                  additionalProperties: false
                   properties:
                     count: {type: integer, minimum: 1, maximum: 4096}
                     index: {type: integer, minimum: 0, maximum: 4095}
