@@ -9,6 +9,7 @@ import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { copiesContain, storedCopies } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, NamedTimers } from '../../lib/internals/named_timers.mjs';
 import { gateClaims } from '../../lib/internals/reader_claims.mjs';
+import { startPooledHost } from '../../lib/pooled_host.mjs';
 import { Batch, Queen, unique, useQueen } from '../../lib/queen.mjs';
 import { duringClaims, keeperOf, suspendKeeper } from '../../lib/reader_faults.mjs';
 import { pushEvents } from '../../lib/readers.mjs';
@@ -42,6 +43,20 @@ describe('a filtered group on two hosts', () => {
             await producer.push([`n${n}`, `y${n}`]);
             await (await consumer.take([`y${n}`], n < 3 ? { where: undefined } : {})).complete();
         }
+    });
+
+    it('is served behind a transaction pooler, also to a grant in a tenant', async (t) => {
+        const pooled = await startPooledHost(c.instance, 'transaction', settings.env);
+        t.after(pooled.stop);
+        const tenant = { 'X-Queen-Tenant': randomUUID() };
+        const owner = await FilteredGroup.start(await clientOf(pooled.queen.instance, {}, tenant));
+        const grants = [{ queue: owner.queue, group: 'g', ops: ['consume'] }];
+        const consumer = new FilteredGroup(await clientOf(pooled.queen.instance, { role: 'read-write', grants }, tenant), owner.queue);
+        for (let n = 0; n < 3; n++) {
+            await owner.push([`n${n}`, `y${n}`]);
+            await (await consumer.take([`y${n}`])).complete();
+        }
+        assert.equal((await consumer.pop({ consumerGroup: 'other' })).status, 403);
     });
 
     it('keeps the producer and the encryption of its source', async () => {
