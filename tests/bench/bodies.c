@@ -28,7 +28,9 @@ void bench_payload_at(struct bench *b, struct buf *out, uint64_t t_us)
 {
     if (b->text_at + b->payload_size > b->text.n)
         b->text_at = 0;
-    buf_printf(out, "{\"t\":%llu,\"f\":\"", (unsigned long long)t_us);
+    BUF_PUT_LITERAL(out, "{\"t\":");
+    buf_put_int(out, (int64_t)t_us);
+    BUF_PUT_LITERAL(out, ",\"f\":\"");
     buf_put(out, b->text.p + b->text_at, b->payload_size);
     BUF_PUT_LITERAL(out, "\"}");
     b->text_at += b->payload_size;
@@ -39,30 +41,70 @@ void bench_payload(struct bench *b, struct buf *out)
     bench_payload_at(b, out, clock_mono_us());
 }
 
+/* A member whose value is PREFIX-NUMBER, and its comma. */
+static void put_name(struct buf *out, struct slice key, struct slice prefix, int64_t number)
+{
+    buf_put_slice(out, key);
+    buf_put_slice(out, prefix);
+    buf_putc(out, '-');
+    buf_put_int(out, number);
+    BUF_PUT_LITERAL(out, "\",");
+}
+
 void bench_push_body(struct bench *b, struct buf *out, int queue, int partition, uint64_t due_us)
 {
+    struct slice prefix = slice_of(b->prefix);
     BUF_PUT_LITERAL(out, "{\"items\":[");
     for (int i = 0; i < b->messages; i++) {
         if (i > 0)
             buf_putc(out, ',');
-        buf_printf(out, "{\"queue\":\"%s-%d\",", b->prefix, queue);
-        if (!b->jobs)
-            buf_printf(out, "\"partition\":\"p%d\",", (partition + i % b->spread) % b->partitions);
-        buf_printf(out, "\"transactionId\":\"%s-%llu\",\"payload\":", b->prefix,
-                   (unsigned long long)b->next_id++);
+        put_name(out, SLICE_LITERAL("{\"queue\":\""), prefix, queue);
+        if (!b->jobs) {
+            BUF_PUT_LITERAL(out, "\"partition\":\"p");
+            buf_put_int(out, (partition + i % b->spread) % b->partitions);
+            BUF_PUT_LITERAL(out, "\",");
+        }
+        put_name(out, SLICE_LITERAL("\"transactionId\":\""), prefix, (int64_t)b->next_id++);
+        BUF_PUT_LITERAL(out, "\"payload\":");
         bench_payload_at(b, out, due_us);
         buf_putc(out, '}');
     }
     BUF_PUT_LITERAL(out, "]}");
 }
 
+/* Moves behind the next `text`, which has two bytes or more. memmem() would build a table in each
+ * call, which takes longer than the search from one message to the next. */
+static bool pass(struct slice *answer, struct slice text)
+{
+    typedef char block [[gnu::vector_size(16)]];
+    const char *p = answer->p, *end = p + answer->n, *found = NULL;
+    for (; found == NULL && (size_t)(end - p) >= text.n + sizeof(block); p += sizeof(block)) {
+        block second, last;
+        uint64_t hits[2];
+        memcpy(&second, p + 1, sizeof second);
+        memcpy(&last, p + text.n - 1, sizeof last);
+        block both = (second == text.p[1]) & (last == text.p[text.n - 1]);
+        memcpy(hits, &both, sizeof hits);
+        for (size_t i = 0; (hits[0] | hits[1]) != 0 && found == NULL && i < sizeof(block); i++)
+            if (both[i] != 0 && memcmp(p + i, text.p, text.n) == 0)
+                found = p + i;
+    }
+    if (found == NULL && p < end)
+        found = memmem(p, (size_t)(end - p), text.p, text.n);
+    if (found != NULL)
+        *answer = (struct slice){found + text.n, (size_t)(end - found) - text.n};
+    return found != NULL;
+}
+
+static bool has(struct slice answer, struct slice text)
+{
+    return pass(&answer, text);
+}
+
 bool bench_pushed(struct bench *b, int status, struct slice answer)
 {
-    static const char queued[] = "\"status\":\"queued\"";
-    const char *at = answer.p, *end = answer.p + answer.n;
     int count = 0;
-    for (; at != NULL && (at = memmem(at, (size_t)(end - at), queued, sizeof queued - 1)) != NULL;
-         at += sizeof queued - 1)
+    for (struct slice rest = answer; pass(&rest, SLICE_LITERAL("\"status\":\"queued"));)
         count++;
     if (status == 201 && count == b->messages)
         return true;
@@ -84,16 +126,12 @@ void bench_pop_target(struct bench *b, struct buf *out, int queue, bool wait)
 
 bool bench_string(struct slice *answer, const char *key, struct slice *value)
 {
-    const char *end = answer->p + answer->n;
-    const char *p = answer->n == 0 ? NULL : memmem(answer->p, answer->n, key, strlen(key));
-    if (p == NULL)
+    struct slice rest = *answer;
+    const char *quote = pass(&rest, slice_of(key)) ? memchr(rest.p, '"', rest.n) : NULL;
+    if (quote == NULL)
         return false;
-    p += strlen(key);
-    const char *q = memchr(p, '"', (size_t)(end - p));
-    if (q == NULL)
-        return false;
-    *value = (struct slice){p, (size_t)(q - p)};
-    *answer = (struct slice){q, (size_t)(end - q)};
+    *value = (struct slice){rest.p, (size_t)(quote - rest.p)};
+    *answer = (struct slice){quote, rest.n - value->n};
     return true;
 }
 
@@ -111,10 +149,13 @@ bool bench_message_next(struct bench *b, struct slice *answer, struct bench_mess
 
 void bench_ack_members(const struct bench_message *m, struct buf *out)
 {
-    buf_printf(out,
-               "\"transactionId\":\"%.*s\",\"partitionId\":\"%.*s\",\"leaseId\":\"%.*s\","
-               "\"status\":\"completed\"",
-               SLICE_ARGS(m->id), SLICE_ARGS(m->partition), SLICE_ARGS(m->lease));
+    BUF_PUT_LITERAL(out, "\"transactionId\":\"");
+    buf_put_slice(out, m->id);
+    BUF_PUT_LITERAL(out, "\",\"partitionId\":\"");
+    buf_put_slice(out, m->partition);
+    BUF_PUT_LITERAL(out, "\",\"leaseId\":\"");
+    buf_put_slice(out, m->lease);
+    BUF_PUT_LITERAL(out, "\",\"status\":\"completed\"");
 }
 
 int bench_ack_body(struct bench *b, struct slice *answer, int most, struct buf *out)
@@ -150,8 +191,8 @@ void bench_ack_add_next(const struct bench *b, struct buf *body, int queue)
 
 bool bench_acked(struct bench *b, int status, struct slice answer)
 {
-    if (status == 200 && memmem(answer.p, answer.n, "\"success\":true", 14) != NULL &&
-        memmem(answer.p, answer.n, "\"success\":false", 15) == NULL)
+    if (status == 200 && has(answer, SLICE_LITERAL("\"success\":true")) &&
+        !has(answer, SLICE_LITERAL("\"success\":false")))
         return true;
     bench_failed(b, status, answer);
     return false;
