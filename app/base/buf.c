@@ -17,10 +17,8 @@ void buf_trim(struct buf *b)
         buf_free(b);
 }
 
-void buf_reserve(struct buf *b, size_t more)
+void buf_grow(struct buf *b, size_t more)
 {
-    if (more <= b->cap - b->n)
-        return;
     if (more > SIZE_MAX / 2 - b->n)
         die("buffer of %zu + %zu bytes", b->n, more);
     size_t need = b->n + more;

@@ -20,8 +20,15 @@ void buf_free(struct buf *b);
 /* For a scratch buffer between uses: frees it if it has grown beyond 1 MiB. */
 void buf_trim(struct buf *b);
 
+/* The part of buf_reserve() that allocates. */
+void buf_grow(struct buf *b, size_t more);
+
 /* Makes room for `more` further bytes; afterwards p[n .. n+more) may be written directly. */
-void buf_reserve(struct buf *b, size_t more);
+static inline void buf_reserve(struct buf *b, size_t more)
+{
+    if (more > b->cap - b->n)
+        buf_grow(b, more);
+}
 
 /* Forgets the content, keeps the memory. */
 static inline void buf_clear(struct buf *b)
