@@ -2,36 +2,29 @@
  * scalar mean is json_decode.c. */
 #include "wire/json.h"
 
+#include "wire/json_find.h"
 #include "wire/utf8.h"
 
-#include <endian.h>
 #include <stdio.h>
 
-/* What a byte means to the loops below. Bytes above 0x7f belong to UTF-8 sequences. */
+/* What a byte outside of strings means to the loops below. */
 enum {
     CLASS_SPACE = 1,
-    CLASS_STRING_STOP = 2, /* cannot be passed over inside a string without a look */
-    CLASS_STRING_MARK = 4, /* the same in a text that is known to be valid: quote, backslash */
-    CLASS_SCALAR_STOP = 8, /* ends a number or a word */
-    CLASS_STRUCTURE = 16   /* opens or closes a container or a string */
+    CLASS_SCALAR_STOP = 2, /* ends a number or a word */
+    CLASS_STRUCTURE = 4    /* opens or closes a container or a string */
 };
 
 static const unsigned char json_class[256] = {
-    [0x00 ... 0x08] = CLASS_STRING_STOP,
-    ['\t'] = CLASS_STRING_STOP | CLASS_SPACE | CLASS_SCALAR_STOP,
-    ['\n'] = CLASS_STRING_STOP | CLASS_SPACE | CLASS_SCALAR_STOP,
-    [0x0b ... 0x0c] = CLASS_STRING_STOP,
-    ['\r'] = CLASS_STRING_STOP | CLASS_SPACE | CLASS_SCALAR_STOP,
-    [0x0e ... 0x1f] = CLASS_STRING_STOP,
+    ['\t'] = CLASS_SPACE | CLASS_SCALAR_STOP,
+    ['\n'] = CLASS_SPACE | CLASS_SCALAR_STOP,
+    ['\r'] = CLASS_SPACE | CLASS_SCALAR_STOP,
     [' '] = CLASS_SPACE | CLASS_SCALAR_STOP,
-    ['"'] = CLASS_STRING_STOP | CLASS_STRING_MARK | CLASS_STRUCTURE,
-    ['\\'] = CLASS_STRING_STOP | CLASS_STRING_MARK,
+    ['"'] = CLASS_STRUCTURE,
     [','] = CLASS_SCALAR_STOP,
     ['['] = CLASS_STRUCTURE,
     ['{'] = CLASS_STRUCTURE,
     [']'] = CLASS_SCALAR_STOP | CLASS_STRUCTURE,
     ['}'] = CLASS_SCALAR_STOP | CLASS_STRUCTURE,
-    [0x80 ... 0xff] = CLASS_STRING_STOP,
 };
 
 static bool json_is(char c, unsigned class)
@@ -56,33 +49,14 @@ static bool json_hex(char c)
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-/* First byte of a string at or behind p that is of the class (CLASS_STRING_STOP or
- * CLASS_STRING_MARK), or end. Eight bytes at a time: the lowest set bit of `found` is exact, a
- * borrow can only mark bytes above it. */
-static inline const char *json_find(const char *p, const char *end, unsigned class)
-{
-    const uint64_t ones = UINT64_C(0x0101010101010101), high = ones << 7;
-    for (; end - p >= 8; p += 8) {
-        uint64_t v;
-        memcpy(&v, p, sizeof v);
-        v = le64toh(v);
-        uint64_t quote = v ^ (ones * '"'), slash = v ^ (ones * '\\');
-        uint64_t found = ((quote - ones) & ~quote) | ((slash - ones) & ~slash);
-        if (class == CLASS_STRING_STOP)
-            found |= ((v - ones * 0x20) & ~v) | v;
-        if (found & high)
-            return p + __builtin_ctzll(found & high) / 8;
-    }
-    while (p < end && !json_is(*p, class))
-        p++;
-    return p;
-}
-
 /* --- validation --- */
 
 struct json_scan {
     const char *start, *p, *end;
     struct err *err;
+    struct json_document *document;
+    const char *child;   /* where the open container directly inside the root begins */
+    size_t child_commas; /* its own so far */
 };
 
 static bool json_fail(struct json_scan *s, const char *what)
@@ -148,11 +122,11 @@ static bool json_scan_utf8(struct json_scan *s)
     return true;
 }
 
-static bool json_scan_string(struct json_scan *s)
+/* From inside a string to behind it. */
+static bool json_scan_string_rest(struct json_scan *s)
 {
-    s->p++;
     for (;;) {
-        s->p = json_find(s->p, s->end, CLASS_STRING_STOP);
+        s->p = json_find(s->p, s->end, false);
         if (s->p == s->end)
             return json_fail(s, "unterminated string");
         unsigned char c = (unsigned char)*s->p;
@@ -171,12 +145,24 @@ static bool json_scan_string(struct json_scan *s)
     }
 }
 
+/* Most strings are plain ASCII, and need no call. */
+[[gnu::always_inline]] static inline bool json_scan_string(struct json_scan *s)
+{
+    s->p = json_find(s->p + 1, s->end, false);
+    if (s->p == s->end || *s->p != '"')
+        return json_scan_string_rest(s);
+    s->p++;
+    return true;
+}
+
 static bool json_scan_digits(struct json_scan *s)
 {
     if (!json_digit(s->p, s->end))
         return json_expected(s, "a digit");
-    while (json_digit(s->p, s->end))
-        s->p++;
+    const char *p = s->p;
+    while (json_digit(p, s->end))
+        p++;
+    s->p = p;
     return true;
 }
 
@@ -245,9 +231,22 @@ static bool json_open(struct json_scan *s, struct json_nesting *n, bool object)
         n->bits[n->depth / 64] |= bit;
     else
         n->bits[n->depth / 64] &= ~bit;
-    n->depth++;
+    if (++n->depth == 2) {
+        s->child = s->p;
+        s->child_commas = 0;
+    }
     s->p++;
     return true;
+}
+
+/* Passes the bracket that closes a container with one element or more. */
+static void json_close(struct json_scan *s, struct json_nesting *n)
+{
+    s->p++;
+    if (n->depth-- == 2 && (size_t)(s->p - s->child) > s->document->bulk.n) {
+        s->document->bulk = (struct slice){s->child, (size_t)(s->p - s->child)};
+        s->document->bulk_length = s->child_commas + 1;
+    }
 }
 
 static bool json_in_object(const struct json_nesting *n)
@@ -255,7 +254,7 @@ static bool json_in_object(const struct json_nesting *n)
     return n->bits[(n->depth - 1) / 64] >> ((n->depth - 1) % 64) & 1;
 }
 
-static bool json_scan_key(struct json_scan *s)
+[[gnu::always_inline]] static inline bool json_scan_key(struct json_scan *s)
 {
     s->p = json_skip_space(s->p, s->end);
     if (s->p == s->end || *s->p != '"')
@@ -277,12 +276,12 @@ static bool json_scan_after(struct json_scan *s, struct json_nesting *n)
         s->p = json_skip_space(s->p, s->end);
         if (s->p < s->end && *s->p == ',') {
             s->p++;
+            s->child_commas += n->depth == 2;
             return !object || json_scan_key(s);
         }
         if (s->p == s->end || *s->p != (object ? '}' : ']'))
             return json_expected(s, object ? "',' or '}'" : "',' or ']'");
-        s->p++;
-        n->depth--;
+        json_close(s, n);
     }
     return true;
 }
@@ -335,27 +334,31 @@ static enum json_kind json_type_at(char c)
     }
 }
 
-bool json_validate_at(struct slice text, struct json_value *out, size_t *fault, struct err *err)
+bool json_validate_document(struct slice text, struct json_document *out, struct err *err)
 {
-    struct json_scan s = {text.p, text.p, text.p + text.n, err};
-    *fault = 0;
+    struct json_scan s = {
+        .start = text.p, .p = text.p, .end = text.p + text.n, .err = err, .document = out};
+    *out = (struct json_document){};
     if (text.n == 0)
         return err_set(err, "empty text, expected a JSON value");
     const char *first = json_skip_space(s.p, s.end);
     bool valid = json_scan_value(&s);
     if (valid) {
-        *out = (struct json_value){json_type_at(*first), {first, (size_t)(s.p - first)}};
+        out->root = (struct json_value){json_type_at(*first), {first, (size_t)(s.p - first)}};
         s.p = json_skip_space(s.p, s.end);
         valid = s.p == s.end || json_expected(&s, "the end of the text");
     }
-    *fault = (size_t)(s.p - s.start);
+    out->fault = (size_t)(s.p - s.start);
     return valid;
 }
 
 bool json_validate(struct slice text, struct json_value *out, struct err *err)
 {
-    size_t fault;
-    return json_validate_at(text, out, &fault, err);
+    struct json_document document;
+    if (!json_validate_document(text, &document, err))
+        return false;
+    *out = document.root;
+    return true;
 }
 
 /* --- walking a validated text --- */
@@ -367,11 +370,11 @@ struct json_value json_of_valid(struct slice text)
 }
 
 /* Behind the string that starts at p. */
-static const char *json_after_string(const char *p, const char *end)
+[[gnu::always_inline]] static inline const char *json_after_string(const char *p, const char *end)
 {
-    p = json_find(p + 1, end, CLASS_STRING_MARK);
+    p = json_find(p + 1, end, true);
     while (*p == '\\')
-        p = json_find(p + 2, end, CLASS_STRING_MARK);
+        p = json_find(p + 2, end, true);
     return p + 1;
 }
 
@@ -395,14 +398,15 @@ static const char *json_after_container(const char *p, const char *end)
     return p;
 }
 
-/* Behind the value that starts at p; end is the end of what it stands in. */
-static const char *json_after_value(const char *p, const char *end)
+/* Behind the iterator's next value. */
+[[gnu::always_inline]] static inline const char *json_after_value(const struct json_iter *it)
 {
+    const char *p = it->p;
     if (*p == '"')
-        return json_after_string(p, end);
+        return json_after_string(p, it->end);
     if (*p == '{' || *p == '[')
-        return json_after_container(p, end);
-    while (p < end && !json_is(*p, CLASS_SCALAR_STOP))
+        return p == it->bulk.p ? p + it->bulk.n : json_after_container(p, it->end);
+    while (p < it->end && !json_is(*p, CLASS_SCALAR_STOP))
         p++;
     return p;
 }
@@ -410,22 +414,22 @@ static const char *json_after_value(const char *p, const char *end)
 struct json_iter json_iterate(struct json_value container)
 {
     if (container.type != JSON_ARRAY && container.type != JSON_OBJECT)
-        return (struct json_iter){NULL, NULL};
+        return (struct json_iter){};
     /* Without the closing bracket, so that the end is the end of the range. */
     const char *p = container.raw.p + 1, *end = container.raw.p + container.raw.n - 1;
-    return (struct json_iter){json_skip_space(p, end), end};
+    return (struct json_iter){.p = json_skip_space(p, end), .end = end};
 }
 
-static void json_take(struct json_iter *it, struct json_value *value)
+[[gnu::always_inline]] static inline void json_take(struct json_iter *it, struct json_value *value)
 {
-    const char *after = json_after_value(it->p, it->end);
+    const char *after = json_after_value(it);
     *value = (struct json_value){json_type_at(*it->p), {it->p, (size_t)(after - it->p)}};
     it->p = json_skip_space(after, it->end);
 }
 
 /* Behind an element: to the next one, or to what closes the container. An object that is walked as
  * an array ends behind its first key. */
-static void json_pass_comma(struct json_iter *it)
+static inline void json_pass_comma(struct json_iter *it)
 {
     if (it->p < it->end && *it->p == ',')
         it->p = json_skip_space(it->p + 1, it->end);
@@ -442,22 +446,57 @@ bool json_next(struct json_iter *it, struct json_value *element)
     return true;
 }
 
+[[gnu::always_inline]] static inline void
+json_take_member(struct json_iter *it, struct json_value *key, struct json_value *value)
+{
+    json_take(it, key);
+    it->p = json_skip_space(it->p + 1, it->end); /* the colon */
+    json_take(it, value);
+    json_pass_comma(it);
+}
+
 bool json_next_member(struct json_iter *it, struct json_value *key, struct json_value *value)
 {
     if (!json_more(it))
         return false;
-    json_take(it, key);
-    it->p = json_skip_space(it->p + 1, it->end); /* the colon */
-    return json_next(it, value);
+    json_take_member(it, key, value);
+    return true;
 }
 
-/* The key's text. One that has no UTF-8 form gives an empty slice, which is nobody's name. */
-static struct slice json_key_text(struct json_value key, struct arena *scratch)
+size_t json_length(const struct json_document *document, struct json_value array)
 {
-    struct slice text = {key.raw.p + 1, key.raw.n - 2};
-    if (memchr(text.p, '\\', text.n) != NULL && !json_string(key, scratch, &text, NULL))
-        text.n = 0;
-    return text;
+    struct json_value element;
+    size_t length = 0;
+    if (array.raw.p == document->bulk.p)
+        return document->bulk_length;
+    for (struct json_iter it = json_iterate(array); json_next(&it, &element);)
+        length++;
+    return length;
+}
+
+/* The index of the field with this name, or `count`. */
+static inline size_t json_field_index(struct slice text, const struct json_field *fields,
+                                      size_t count)
+{
+    for (size_t i = 0; i < count && text.n > 0; i++) {
+        const char *name = fields[i].name;
+        if (name[0] == text.p[0] && (text.n == 1 || name[1] == text.p[1]) && slice_is(text, name))
+            return i;
+    }
+    return count;
+}
+
+/* The same for a key that is not a field's name as it is written. */
+static size_t json_escaped_field_index(struct json_value key, const struct json_field *fields,
+                                       size_t count)
+{
+    struct arena scratch = {};
+    struct slice text;
+    bool decoded =
+        memchr(key.raw.p, '\\', key.raw.n) != NULL && json_string(key, &scratch, &text, NULL);
+    size_t i = decoded ? json_field_index(text, fields, count) : count;
+    arena_free(&scratch);
+    return i;
 }
 
 static void json_clear(const struct json_field *fields, size_t count)
@@ -471,27 +510,24 @@ static void json_clear(const struct json_field *fields, size_t count)
 static bool json_pick_members(struct json_iter *it, const struct json_field *fields, size_t count,
                               bool *all_matched, struct err *err)
 {
-    struct json_iter members = {json_skip_space(it->p + 1, it->end), it->end};
-    struct json_value key, value;
-    struct arena scratch = {0}; /* allocates only for keys with escapes */
-    bool ok = true;
-    while (ok && *members.p != '}' && json_next_member(&members, &key, &value)) {
-        struct slice text = json_key_text(key, &scratch);
-        size_t i = text.n > 0 ? 0 : count;
-        while (i < count && (*fields[i].name != *text.p || !slice_is(text, fields[i].name)))
-            i++;
+    struct json_iter members = {json_skip_space(it->p + 1, it->end), it->end, it->bulk};
+    while (*members.p != '}') {
+        struct json_value key, value;
+        json_take_member(&members, &key, &value);
+        size_t i = json_field_index((struct slice){key.raw.p + 1, key.raw.n - 2}, fields, count);
+        if (i == count)
+            i = json_escaped_field_index(key, fields, count);
         if (i == count) {
             *all_matched = false;
         } else if (fields[i].out != NULL) {
-            if (fields[i].out->type != JSON_ABSENT)
-                ok = err_set(err, "duplicate field %s", fields[i].name);
+            bool repeats = fields[i].out->type != JSON_ABSENT;
             *fields[i].out = value;
+            if (repeats)
+                return err_set(err, "duplicate field %s", fields[i].name);
         }
     }
-    arena_free(&scratch);
-    if (ok)
-        it->p = json_skip_space(members.p + 1, it->end);
-    return ok;
+    it->p = json_skip_space(members.p + 1, it->end);
+    return true;
 }
 
 bool json_pick(struct json_value object, const struct json_field *fields, size_t count,
@@ -500,7 +536,7 @@ bool json_pick(struct json_value object, const struct json_field *fields, size_t
     json_clear(fields, count);
     if (object.type != JSON_OBJECT)
         return err_set(err, "expected an object, found %s", json_type_name(object.type));
-    struct json_iter it = {object.raw.p, object.raw.p + object.raw.n};
+    struct json_iter it = json_at(object);
     return json_pick_members(&it, fields, count, &(bool){true}, err);
 }
 

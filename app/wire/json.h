@@ -35,9 +35,20 @@ struct json_value {
  * recurse. */
 [[nodiscard]] bool json_validate(struct slice text, struct json_value *out, struct err *err);
 
-/* The same. On failure, *fault is the offset of that place. */
-[[nodiscard]] bool json_validate_at(struct slice text, struct json_value *out, size_t *fault,
-                                    struct err *err);
+/* What the validation learns of a text. */
+struct json_document {
+    struct json_value root;
+    /* The longest array or object directly inside the root, and the number of its elements. A batch
+     * is most of its text, and with these nothing scans it only to find its end or its length. */
+    struct slice bulk;
+    size_t bulk_length;
+    size_t fault; /* after a failure, the offset of that place */
+};
+[[nodiscard]] bool json_validate_document(struct slice text, struct json_document *out,
+                                          struct err *err);
+
+/* The number of elements of an array in the document. */
+size_t json_length(const struct json_document *document, struct json_value array);
 
 /* The value of a text that was validated earlier, without a scan. A blank text is JSON_ABSENT. */
 struct json_value json_of_valid(struct slice text);
@@ -45,7 +56,14 @@ struct json_value json_of_valid(struct slice text);
 /* Walks an array or object of a validated text; any other value is walked as if it were empty. */
 struct json_iter {
     const char *p, *end;
+    struct slice bulk; /* optional: that of the document */
 };
+
+/* Walks a list that has only this value. */
+static inline struct json_iter json_at(struct json_value value)
+{
+    return (struct json_iter){.p = value.raw.p, .end = value.raw.p + value.raw.n};
+}
 
 struct json_iter json_iterate(struct json_value container);
 /* Next element of an array; false at the end. Whether it is an array is for the caller to see. */

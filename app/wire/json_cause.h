@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 
-/* The cause with its remedy, or NULL. `fault` is the offset from json_validate_at(). */
+/* The cause with its remedy, or NULL. `fault` is that of the json_document. */
 const char *json_cause(struct slice text, size_t fault);
 
 #endif

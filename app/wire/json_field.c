@@ -56,25 +56,43 @@ const char *json_field_foreign_encoding(struct slice text)
     return NULL;
 }
 
-bool json_field_document(struct slice text, struct json_value *out, struct err *err)
+static bool document_read(struct slice text, struct json_document *out, struct err *err)
 {
-    size_t fault;
     struct err found;
-    if (json_validate_at(skip_byte_order_mark(text), out, &fault, &found))
+    if (json_validate_document(skip_byte_order_mark(text), out, &found))
         return true;
     const char *encoding = json_field_foreign_encoding(text);
     if (encoding != NULL)
         return err_set(err, "%s is not supported; send uncompressed JSON in UTF-8", encoding);
-    const char *cause = json_cause(skip_byte_order_mark(text), fault);
+    const char *cause = json_cause(skip_byte_order_mark(text), out->fault);
     return cause != NULL ? err_set(err, "%s; %s", found.text, cause)
                          : err_set(err, "%s", found.text);
+}
+
+bool json_field_document(struct slice text, struct json_value *out, struct err *err)
+{
+    struct json_document document;
+    if (!document_read(text, &document, err))
+        return false;
+    *out = document.root;
+    return true;
+}
+
+bool json_field_batch(struct slice text, const struct json_field *fields, size_t count,
+                      struct json_document *document, struct err *err)
+{
+    if (!document_read(text, document, err))
+        return false;
+    struct json_iter it = json_at(document->root);
+    it.bulk = document->bulk;
+    return json_field_next_pick(&it, fields, count, err);
 }
 
 bool json_field_body(struct slice text, const struct json_field *fields, size_t count,
                      struct err *err)
 {
-    struct json_value body;
-    return json_field_document(text, &body, err) && json_field_pick(body, fields, count, err);
+    struct json_document document;
+    return json_field_batch(text, fields, count, &document, err);
 }
 
 struct json_value json_field_as_object(struct json_value v)
@@ -183,7 +201,7 @@ static bool pick_object(struct json_value object, const struct json_field *field
 {
     if (object.type != JSON_OBJECT)
         return json_pick(object, fields, count, err); /* clears the fields and sets the error */
-    struct json_iter it = {object.raw.p, object.raw.p + object.raw.n};
+    struct json_iter it = json_at(object);
     return pick_next(&it, fields, count, warn, err);
 }
 

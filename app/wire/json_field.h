@@ -27,6 +27,10 @@ struct json_value json_field_as_object(struct json_value v);
 [[nodiscard]] bool json_field_body(struct slice text, const struct json_field *fields, size_t count,
                                    struct err *err);
 
+/* The same for a body that is mostly one array, whose json_length() the caller needs. */
+[[nodiscard]] bool json_field_batch(struct slice text, const struct json_field *fields,
+                                    size_t count, struct json_document *document, struct err *err);
+
 /* The same, where a blank body, null and [] count as {}. */
 [[nodiscard]] bool json_field_optional_body(struct slice text, const struct json_field *fields,
                                             size_t count, struct err *err);

@@ -2,6 +2,7 @@
 #include "wire/json_write.h"
 
 #include "base/clock.h"
+#include "wire/json_find.h"
 #include "wire/utf8.h"
 
 static void json_write_escape(struct buf *out, unsigned char c)
@@ -29,7 +30,7 @@ void json_write_string(struct buf *out, struct slice text)
     while (at < text.n) {
         unsigned char c = (unsigned char)text.p[at];
         if (c >= 0x20 && c < 0x80 && c != '"' && c != '\\') {
-            at++;
+            at = (size_t)(json_find(text.p + at + 1, text.p + text.n, false) - text.p);
             continue;
         }
         size_t n = c < 0x80 ? 0 : utf8_sequence(text.p + at, text.n - at);

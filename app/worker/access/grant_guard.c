@@ -27,7 +27,7 @@ static bool body_sets_filter(struct request *r, struct slice *queue)
     const struct json_field fields[] = {{"queue", &name}, {"where", &where}};
     if (!json_validate(request_body(r), &body, NULL))
         return false;
-    struct json_iter it = {body.raw.p, body.raw.p + body.raw.n};
+    struct json_iter it = json_at(body);
     return json_next_match(&it, JSON_FIELDS(fields), &others, NULL) && others.type == JSON_ABSENT &&
            json_present(where) && json_string(name, request_arena(r), queue, NULL);
 }

@@ -74,9 +74,30 @@ struct ack_fields {
     struct json_value unstarted, offset, group;
 };
 
-static bool ack_item_read(const struct ack_call *call, struct ack_item *item, struct json_value v,
-                          bool single, struct err *err)
+/* Walks the acks of a request. Those of one batch name one partition, whose id is parsed once. */
+struct ack_reader {
+    struct json_iter at;
+    bool single;
+    struct slice partition; /* the last one, as it was sent */
+    struct uuid partition_id;
+    bool has_partition;
+};
+
+static void ack_partition_read(struct ack_reader *reader, struct slice text, struct ack_item *item)
 {
+    if (!slice_equal(text, reader->partition)) {
+        reader->partition = text;
+        reader->has_partition = partition_id_read(text, &reader->partition_id);
+    }
+    item->lacks_partition = !reader->has_partition;
+    item->partition_id = reader->has_partition ? reader->partition_id : (struct uuid){};
+}
+
+static bool ack_item_read(const struct ack_call *call, struct ack_item *item,
+                          struct ack_reader *reader, struct err *err)
+{
+    bool single = reader->single;
+    struct json_value v;
     struct ack_fields f;
     const struct json_field fields[] = {{"transactionId", &f.transaction_id},
                                         {"partitionId", &f.partition_id},
@@ -94,9 +115,9 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
     struct slice partition = {0}, status = {0};
     struct arena *arena = request_arena(call->r);
     item->transaction_id = item->lease_id = SLICE_LITERAL("");
-    if (v.type != JSON_OBJECT)
+    if (*reader->at.p != '{' && json_next(&reader->at, &v))
         return err_set(err, "must be an object, found %s", json_type_name(v.type));
-    if (!json_field_pick(v, fields, count, err) ||
+    if (!json_field_next_pick(&reader->at, fields, count, err) ||
         !json_field_string(f.transaction_id, "transactionId", arena, &item->transaction_id, err) ||
         !json_field_string(f.partition_id, "partitionId", arena, &partition, err) ||
         !json_field_string(f.status, "status", arena, &status, err) ||
@@ -110,9 +131,7 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
             input_ignore("an ack's consumerGroup was ignored; that of the call applies");
     }
     json_field_prose(f.reason, arena, &item->reason);
-    item->lacks_partition = !partition_id_read(partition, &item->partition_id);
-    if (item->lacks_partition)
-        item->partition_id = (struct uuid){0};
+    ack_partition_read(reader, partition, item);
     item->status = ack_status_of(f.status, status);
     ack_delay_read(f.delay, arena, item);
     ack_unstarted_read(f.unstarted, item);
@@ -121,25 +140,23 @@ static bool ack_item_read(const struct ack_call *call, struct ack_item *item, st
     return true;
 }
 
-static int ack_list_read(struct ack_call *call, struct json_value list, struct err *err)
+static int ack_list_read(struct ack_call *call, const struct json_document *body,
+                         struct json_value list, struct err *err)
 {
-    struct json_value element;
     if (list.type != JSON_ARRAY) {
         (void)err_set(err, "acknowledgments must be an array, found %s", json_type_name(list.type));
         return 400;
     }
-    struct json_iter it = json_iterate(list);
-    while (json_next(&it, &element))
-        call->count++;
+    call->count = json_length(body, list);
     if (call->count > ACK_MAX_ITEMS) {
         (void)err_set(err, "acknowledgments has %zu elements, the limit is %d", call->count,
                       ACK_MAX_ITEMS);
         return 413;
     }
     call->items = arena_zarray(request_arena(call->r), call->count, sizeof *call->items);
-    it = json_iterate(list);
-    for (size_t i = 0; json_next(&it, &element); i++) {
-        if (ack_item_read(call, &call->items[i], element, false, err))
+    struct ack_reader reader = {.at = json_iterate(list)};
+    for (size_t i = 0; i < call->count; i++) {
+        if (ack_item_read(call, &call->items[i], &reader, err))
             continue;
         if (call->count > 1)
             (void)err_prefix(err, "acknowledgments[%zu]", i);
@@ -151,16 +168,18 @@ static int ack_list_read(struct ack_call *call, struct json_value list, struct e
 int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params, struct err *err)
 {
     struct arena *arena = request_arena(call->r);
-    struct json_value body, group, answer, list = {0}, next = {0};
+    struct json_document body;
+    struct json_value group, answer, list = {0}, next = {0};
     const struct json_field fields[] = {{"consumerGroup", &group},
                                         {"answer", &answer},
                                         {"acknowledgments", batch ? &list : NULL},
                                         {"next", batch ? &next : NULL}};
     call->consumer_group = SLICE_LITERAL(QUEUE_MODE_GROUP);
-    if (!json_field_document(request_body(call->r), &body, err) ||
-        !(batch ? json_field_pick(body, JSON_FIELDS(fields), err)
-                : json_field_peek(body, JSON_FIELDS(fields), err)) ||
-        !json_field_string(group, "consumerGroup", arena, &call->consumer_group, err))
+    struct slice text = request_body(call->r);
+    bool picked = batch ? json_field_batch(text, JSON_FIELDS(fields), &body, err)
+                        : json_field_document(text, &body.root, err) &&
+                              json_field_peek(body.root, JSON_FIELDS(fields), err);
+    if (!picked || !json_field_string(group, "consumerGroup", arena, &call->consumer_group, err))
         return 400;
     params->counts_only =
         answer.type == JSON_STRING && slice_is(json_prose(answer, arena), "counts");
@@ -172,9 +191,10 @@ int ack_params_read(struct ack_call *call, bool batch, struct ack_params *params
     if (!batch) {
         call->count = 1;
         call->items = arena_zarray(arena, 1, sizeof *call->items);
-        return ack_item_read(call, call->items, body, true, err) ? 0 : 400;
+        struct ack_reader reader = {.at = json_at(body.root), .single = true};
+        return ack_item_read(call, call->items, &reader, err) ? 0 : 400;
     }
-    status = ack_list_read(call, list, err);
+    status = ack_list_read(call, &body, list, err);
     if (next.type == JSON_OBJECT)
         params->next = next;
     else if (status == 0 && json_present(next))

@@ -14,14 +14,17 @@ struct push_route {
     bool counts_only;
 };
 
-static int push_parse_items(struct push_call *push, struct json_value items, struct err *err)
+static int push_parse_items(struct push_call *push, struct json_value items, size_t count,
+                            struct err *err)
 {
-    for (struct json_iter it = json_iterate(items); json_more(&it);) {
-        if (push->count == PUSH_MAX_ITEMS) {
-            (void)err_set(err, "bad body: items has more than %d elements", PUSH_MAX_ITEMS);
-            return 413;
-        }
-        struct push_item *item = push_call_add(push);
+    if (count > PUSH_MAX_ITEMS) {
+        (void)err_set(err, "bad body: items has more than %d elements", PUSH_MAX_ITEMS);
+        return 413;
+    }
+    push->items = arena_alloc(request_arena(push->r), count * sizeof *push->items);
+    for (struct json_iter it = json_iterate(items); push->count < count;) {
+        struct push_item *item = &push->items[push->count++];
+        *item = (struct push_item){};
         int status = push_item_parse(push->w, push->r, &it, PUSH_ROUTE, NULL, item, err);
         if (status != 0) {
             (void)err_prefix(err, "bad body: items[%zu]", push->count - 1);
@@ -33,9 +36,10 @@ static int push_parse_items(struct push_call *push, struct json_value items, str
 
 static int push_parse(struct push_call *push, struct err *err)
 {
+    struct json_document body;
     struct json_value items;
     const struct json_field fields[] = {{"items", &items}};
-    if (!json_field_body(request_body(push->r), JSON_FIELDS(fields), err)) {
+    if (!json_field_batch(request_body(push->r), JSON_FIELDS(fields), &body, err)) {
         (void)err_prefix(err, "bad body");
         return 400;
     }
@@ -44,7 +48,7 @@ static int push_parse(struct push_call *push, struct err *err)
                       json_type_name(items.type));
         return 400;
     }
-    return push_parse_items(push, items, err);
+    return push_parse_items(push, items, json_length(&body, items), err);
 }
 
 /* False: the request was answered. */

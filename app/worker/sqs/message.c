@@ -189,7 +189,7 @@ static struct json_value message_unwrap(struct arena *arena, struct sqs_message 
 {
     struct json_value body, attributes, unmatched;
     const struct json_field fields[] = {{"body", &body}, {"attributes", &attributes}};
-    struct json_iter it = {payload.raw.p, payload.raw.p + payload.raw.n};
+    struct json_iter it = json_at(payload);
     bool wrapped = payload.type == JSON_OBJECT &&
                    json_next_match(&it, JSON_FIELDS(fields), &unmatched, NULL) &&
                    unmatched.type == JSON_ABSENT && body.type != JSON_ABSENT &&

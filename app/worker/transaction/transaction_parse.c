@@ -252,7 +252,7 @@ static bool parse_operation(struct txn_parse *p, size_t index, struct json_value
         return parse_link(p, op, index);
     if (!json_present(items)) {
         (void)snprintf(where, sizeof where, "operations[%zu]", index);
-        return parse_push(p, &(struct json_iter){op.raw.p, op.raw.p + op.raw.n}, where);
+        return parse_push(p, &(struct json_iter){.p = op.raw.p, .end = op.raw.p + op.raw.n}, where);
     }
     if (!json_field_pick(op, JSON_FIELDS(fields), &err)) /* warns about members beside items */
         return refuse(p, 400, "operations[%zu]: %s", index, err.text);

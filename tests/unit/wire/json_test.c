@@ -443,6 +443,42 @@ static void types_have_names(void **)
     assert_string_equal(json_type_name(JSON_ABSENT), "nothing");
 }
 
+static void validation_measures_the_bulk(void **)
+{
+    static const struct {
+        const char *text, *bulk;
+        size_t length;
+    } cases[] = {
+        {"{\"a\":[1,2],\"b\":[[1,2],{\"c\":3,\"d\":4} , \"],\"],\"e\":[5]}",
+         "[[1,2],{\"c\":3,\"d\":4} , \"],\"]", 3},
+        {"{\"a\":[[]],\"b\":[          ]}", "[[]]", 1},
+        {"[{\"a\":1,\"b\":2},3,[4]]", "{\"a\":1,\"b\":2}", 2},
+        {"{\"a\":[],\"b\":\"[1,2]\"}", "", 0},
+    };
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct json_document document;
+        assert_true(json_validate_document(slice_of(cases[i].text), &document, &err));
+        assert_true(slice_is(document.bulk, cases[i].bulk));
+        assert_int_equal(document.bulk_length, cases[i].length);
+    }
+}
+
+static void every_array_has_its_length_and_end(void **)
+{
+    const char *text = "{\"a\":[ ],\"b\":[1,[2,3],4,5,6] ,\"c\":[7,8]}";
+    struct json_document document;
+    struct json_value a, b, c, unmatched;
+    const struct json_field fields[] = {{"a", &a}, {"b", &b}, {"c", &c}};
+    assert_true(json_validate_document(slice_of(text), &document, &err));
+    struct json_iter it = json_at(document.root);
+    it.bulk = document.bulk;
+    assert_true(json_next_match(&it, fields, COUNT(fields), &unmatched, &err));
+    assert_true(slice_is(b.raw, "[1,[2,3],4,5,6]"));
+    assert_int_equal(json_length(&document, a), 0);
+    assert_int_equal(json_length(&document, b), 5);
+    assert_int_equal(json_length(&document, c), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -464,6 +500,8 @@ int main(void)
         cmocka_unit_test(decoding_strings),
         cmocka_unit_test(whole_numbers),
         cmocka_unit_test(types_have_names),
+        cmocka_unit_test(validation_measures_the_bulk),
+        cmocka_unit_test(every_array_has_its_length_and_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
