@@ -30,15 +30,24 @@ uint32_t txn_hash_at(const struct txn_hash *hash, int64_t offset)
     return (uint32_t)XXH3_64bits_withSeed(hash->bytes, sizeof hash->bytes, (uint64_t)offset);
 }
 
-struct txn_hash txn_hash_fingerprint(struct txn_hash *hashes, size_t count, size_t *distinct)
+/* A sum does not depend on the order, so nothing is sorted. */
+struct txn_hash txn_hash_fingerprint(const struct txn_hash *hashes, size_t count)
 {
-    size_t n = 0;
+    unsigned __int128 sum = 0;
+    for (size_t i = 0; i < count; i++) {
+        unsigned __int128 value;
+        memcpy(&value, hashes[i].bytes, sizeof value);
+        sum += value;
+    }
+    return txn_hash_canonical(XXH3_128bits_withSeed(&sum, sizeof sum, count));
+}
+
+bool txn_hashes_repeat(struct txn_hash *hashes, size_t count)
+{
     if (count > 1)
         qsort(hashes, count, sizeof *hashes, txn_hash_compare);
-    for (size_t i = 0; i < count; i++)
-        if (n == 0 || memcmp(&hashes[n - 1], &hashes[i], sizeof *hashes) != 0)
-            hashes[n++] = hashes[i];
-    *distinct = n;
-    return txn_hash_canonical(
-        XXH3_128bits_withSeed(n > 0 ? (const void *)hashes : "", n * sizeof *hashes, n));
+    for (size_t i = 1; i < count; i++)
+        if (txn_hash_compare(&hashes[i - 1], &hashes[i]) == 0)
+            return true;
+    return false;
 }

@@ -15,14 +15,16 @@ struct txn_hash {
 
 struct txn_hash txn_hash_of(struct slice transaction_id);
 
-/* Order by bytes; for qsort and the fingerprint. */
+/* Order by bytes; for qsort. */
 int txn_hash_compare(const void *a, const void *b);
 
 /* A message's share in a checksum of which id stands at which offset. The shares are added up. */
 uint32_t txn_hash_at(const struct txn_hash *hash, int64_t offset);
 
-/* The fingerprint of a set of hashes: XXH3-128 over the sorted distinct hashes plus their count
- * (design, section 3). Sorts and deduplicates `hashes` in place; *distinct is the count. */
-struct txn_hash txn_hash_fingerprint(struct txn_hash *hashes, size_t count, size_t *distinct);
+/* The same for lists that differ only in their order. */
+struct txn_hash txn_hash_fingerprint(const struct txn_hash *hashes, size_t count);
+
+/* Whether a hash occurs twice. Sorts them. */
+bool txn_hashes_repeat(struct txn_hash *hashes, size_t count);
 
 #endif

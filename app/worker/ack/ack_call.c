@@ -22,12 +22,15 @@ struct ack_group_node {
     struct ack_group group;
 };
 
-static bool ack_group_equal(const struct table_node *node, const void *key)
+static bool ack_group_has_key(const struct ack_group *g, const struct ack_key *k)
 {
-    const struct ack_group *g = &TABLE_OWNER(node, const struct ack_group_node, node)->group;
-    const struct ack_key *k = key;
     return g->partition_is_uuid == k->partition_is_uuid && g->jobs == k->jobs &&
            uuid_equal(&g->partition_id, &k->partition) && slice_equal(g->lease_text, k->lease);
+}
+
+static bool ack_group_equal(const struct table_node *node, const void *key)
+{
+    return ack_group_has_key(&TABLE_OWNER(node, const struct ack_group_node, node)->group, key);
 }
 
 /* In another spelling it is another lease to PostgreSQL, and the registry must not differ. */
@@ -43,6 +46,8 @@ static bool ack_lease_is_minted(struct slice lease, struct uuid *id)
 static struct ack_group *ack_group_get(struct ack_call *ack, struct table *table,
                                        const struct ack_key *key)
 {
+    if (ack->groups != NULL && ack_group_has_key(ack->groups, key)) /* the newest */
+        return ack->groups;
     struct slice partition = {(const char *)key->partition.bytes, sizeof key->partition.bytes};
     uint64_t hash = table_hash(partition, key->lease);
     struct table_node *found = table_find(table, hash, key);

@@ -15,14 +15,14 @@ static struct txn_hash *ack_hashes(const struct ack_group *g)
     return hashes;
 }
 
-static bool ack_recognise(struct ack_group *g, size_t *distinct)
+static bool ack_recognise(struct ack_group *g, const struct txn_hash *list)
 {
     struct worker *w = g->call->w;
-    struct txn_hash fingerprint = txn_hash_fingerprint(ack_hashes(g), g->count, distinct);
     if (!w->settings.ack_registry)
         return false;
     struct registry_batch batch;
-    struct slice hashes = {(const char *)ack_hashes(g), g->count * TXN_HASH_SIZE};
+    struct txn_hash fingerprint = txn_hash_fingerprint(list, g->count);
+    struct slice hashes = {(const char *)list, g->count * TXN_HASH_SIZE};
     struct uuid key = scope_registry_key(g->pg.job.scope, &g->partition_id);
     if (!registry_take_part(w->shm, &key, g->call->consumer_group, &g->lease_id, &fingerprint,
                             hashes, &batch, &g->part)) {
@@ -43,7 +43,6 @@ static bool ack_recognise(struct ack_group *g, size_t *distinct)
 void ack_group_start(struct ack_group *g)
 {
     struct worker *w = g->call->w;
-    size_t distinct = 0;
     if (g->jobs) { /* their ids name their rows, so the registry is not asked */
         g->by_hash = g->whole = true;
         if (!g->all_completed || g->has_results || !g->lease_is_minted || !w->settings.ack_fusion ||
@@ -51,7 +50,9 @@ void ack_group_start(struct ack_group *g)
             ack_job_start(g);
         return;
     }
-    bool recognised = g->all_completed && g->lease_is_minted && ack_recognise(g, &distinct);
+    struct txn_hash *hashes = ack_hashes(g);
+    bool plain = g->all_completed && g->lease_is_minted;
+    bool recognised = plain && ack_recognise(g, hashes);
     WORKER_COUNT(w, ack_registry_hits, g->whole);
     WORKER_COUNT(w, ack_registry_misses, !g->whole);
     if (recognised) {
@@ -60,7 +61,8 @@ void ack_group_start(struct ack_group *g)
         return;
     }
     /* An id that is named twice may mean two messages, which only the full procedure resolves. */
-    g->by_hash = w->settings.ack_fusion && distinct == g->count && !g->offsets_differ;
+    g->by_hash = plain && w->settings.ack_fusion && !g->offsets_differ &&
+                 !txn_hashes_repeat(hashes, g->count);
     if (!g->by_hash || !ack_pipe_send(g))
         ack_hash_start(g);
 }

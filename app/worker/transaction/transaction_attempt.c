@@ -34,13 +34,13 @@ void transaction_arrange(struct transaction *t)
 static void recognise(struct transaction *t, struct txn_cursor *c)
 {
     struct worker *w = t->w;
-    size_t distinct, tried = 0;
+    size_t tried = 0;
     if (!c->all_completed)
         return;
     struct txn_hash *hashes = arena_alloc(request_arena(t->r), c->count * sizeof *hashes);
     for (size_t i = 0; i < c->count; i++)
         hashes[i] = c->acks[i]->hash;
-    struct txn_hash fingerprint = txn_hash_fingerprint(hashes, c->count, &distinct);
+    struct txn_hash fingerprint = txn_hash_fingerprint(hashes, c->count);
     const struct slice *leases = c->lease.n > 0 ? &c->lease : t->request.leases;
     size_t count = c->lease.n > 0 ? 1 : t->request.lease_count;
     for (size_t i = 0; i < count && tried < TXN_LEASES_TRIED && !c->recognised; i++) {

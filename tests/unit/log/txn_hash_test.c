@@ -79,12 +79,12 @@ static void order_is_by_bytes(void **)
 
 enum { SET_MAX = 300 };
 
-static struct txn_hash print_of(const char *const *ids, size_t count, size_t *distinct)
+static struct txn_hash print_of(const char *ids)
 {
     struct txn_hash hashes[SET_MAX];
-    for (size_t i = 0; i < count; i++)
-        hashes[i] = txn_hash_of(slice_of(ids[i]));
-    return txn_hash_fingerprint(hashes, count, distinct);
+    for (size_t i = 0; ids[i] != '\0'; i++)
+        hashes[i] = txn_hash_of((struct slice){ids + i, 1});
+    return txn_hash_fingerprint(hashes, strlen(ids));
 }
 
 static void assert_same(struct txn_hash a, struct txn_hash b, bool same)
@@ -92,56 +92,34 @@ static void assert_same(struct txn_hash a, struct txn_hash b, bool same)
     assert_int_equal(memcmp(&a, &b, sizeof a) == 0, same);
 }
 
-static void the_fingerprint_is_of_the_set(void **)
+static void the_fingerprint_ignores_only_the_order(void **)
 {
-    static const char *const abc[] = {"a", "b", "c"}, *const cab[] = {"c", "a", "b"},
-                             *const doubled[] = {"b", "c", "a", "b", "b", "c"},
-                             *const abd[] = {"a", "b", "d"};
-    size_t n;
-    struct txn_hash whole = print_of(abc, 3, &n);
-    assert_int_equal(n, 3);
-    assert_same(whole, print_of(cab, 3, &n), true);
-    assert_same(whole, print_of(doubled, 6, &n), true);
-    assert_int_equal(n, 3);
-    assert_same(whole, print_of(abd, 3, &n), false);
-    assert_same(whole, print_of(abc, 2, &n), false); /* a subset */
-    assert_int_equal(n, 2);
-    struct txn_hash none = print_of(abc, 0, &n);
-    assert_int_equal(n, 0);
-    assert_same(none, print_of(abc, 1, &n), false);
-    assert_int_equal(n, 1);
-    assert_same(none, txn_hash_fingerprint(NULL, 0, &n), true);
+    static const char *const others[] = {"abd", "ab", "aab", "abcc", "abccc", ""};
+    assert_same(print_of("abc"), print_of("cab"), true);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_same(print_of("abc"), print_of(others[i]), false);
+    assert_same(print_of("aa"), print_of("bb"), false);
+    assert_same(print_of(""), txn_hash_fingerprint(NULL, 0), true);
 }
 
-/* The count takes part: the fingerprint is not just the hash of the sorted hashes. */
+/* A part of a batch is not taken for all of it, even if the other hashes add up to nothing. */
 static void the_fingerprint_holds_the_count(void **)
 {
-    struct txn_hash hashes[2] = {{{0}}, {{1}}};
-    size_t n;
-    struct txn_hash plain = txn_hash_of((struct slice){(char *)hashes, sizeof hashes});
-    assert_same(txn_hash_fingerprint(hashes, 2, &n), plain, false);
+    const struct txn_hash hashes[2] = {{{1}}, {{0}}};
+    assert_same(txn_hash_fingerprint(hashes, 1), txn_hash_fingerprint(hashes, 2), false);
 }
 
-static void the_hashes_end_up_sorted_and_distinct(void **)
+static void a_repeat_is_found_anywhere(void **)
 {
-    struct txn_hash hashes[SET_MAX], first[SET_MAX];
-    uint32_t seed = 1;
-    size_t n, again;
-    for (size_t i = 0; i < SET_MAX; i++) {
-        char id[16];
-        seed = seed * 1664525u + 1013904223u;
-        (void)sprintf(id, "id-%u", seed >> 16 & 127);
-        hashes[i] = txn_hash_of(slice_of(id));
+    struct txn_hash hashes[SET_MAX];
+    for (size_t repeated = 0; repeated < SET_MAX; repeated++) {
+        for (size_t i = 0; i < SET_MAX; i++) {
+            size_t id = i == SET_MAX - 1 ? repeated : i;
+            hashes[i] = txn_hash_of((struct slice){(const char *)&id, sizeof id});
+        }
+        assert_int_equal(txn_hashes_repeat(hashes, SET_MAX), repeated != SET_MAX - 1);
     }
-    struct txn_hash print = txn_hash_fingerprint(hashes, SET_MAX, &n);
-    assert_true(n > 64 && n <= 128);
-    for (size_t i = 1; i < n; i++)
-        assert_true(txn_hash_compare(&hashes[i - 1], &hashes[i]) < 0);
-    /* Backwards and with every one twice it is the same set. */
-    for (size_t i = 0; i < n; i++)
-        first[i] = first[2 * n - 1 - i] = hashes[n - 1 - i];
-    assert_same(txn_hash_fingerprint(first, 2 * n, &again), print, true);
-    assert_int_equal(again, n);
+    assert_false(txn_hashes_repeat(NULL, 0));
 }
 
 int main(void)
@@ -150,9 +128,9 @@ int main(void)
         cmocka_unit_test(known_values_by_length),
         cmocka_unit_test(known_values_by_content),
         cmocka_unit_test(order_is_by_bytes),
-        cmocka_unit_test(the_fingerprint_is_of_the_set),
+        cmocka_unit_test(the_fingerprint_ignores_only_the_order),
         cmocka_unit_test(the_fingerprint_holds_the_count),
-        cmocka_unit_test(the_hashes_end_up_sorted_and_distinct),
+        cmocka_unit_test(a_repeat_is_found_anywhere),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

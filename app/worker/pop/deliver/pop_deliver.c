@@ -29,9 +29,8 @@ struct unpacking {
     struct buf plain;   /* a decrypted payload */
     struct pop_ids ids; /* of the partition's delivered messages */
     int64_t batch_end;
-    bool cut;          /* the batch ends before a repeated id */
-    struct buf sorted; /* the hashes of the ids, for their fingerprint */
-    struct buf lost;   /* struct pop_run of the partition's messages that cannot be read */
+    bool cut;        /* the batch ends before a repeated id */
+    struct buf lost; /* struct pop_run of the partition's messages that cannot be read */
 };
 
 /* The attempt and the expired leases of the message at `offset`, from the array that
@@ -155,14 +154,11 @@ static int unpack_batch(struct unpacking *p, int first, int last)
 static void pop_register(struct unpacking *p, int row)
 {
     const struct pop_call *call = p->call;
-    size_t count = pop_ids_count(&p->ids), distinct;
+    size_t count = pop_ids_count(&p->ids);
     if (p->lost.n > 0 || count == 0 || call->request->auto_ack || !call->w->settings.ack_registry ||
         job_id_offset(&p->id) >= 0 || !pg_is_null(p->r, row, POP_LAST_ERROR))
         return;
-    buf_clear(&p->sorted);
-    buf_put_slice(&p->sorted, buf_slice(&p->ids.hashes));
-    struct txn_hash fingerprint =
-        txn_hash_fingerprint((struct txn_hash *)(void *)p->sorted.p, count, &distinct);
+    const struct txn_hash *hashes = (const struct txn_hash *)(const void *)p->ids.hashes.p;
     struct uuid id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
     int32_t conflated =
         pg_is_null(p->r, row, POP_CONFLATED) ? -1 : pg_get_int4(p->r, row, POP_CONFLATED);
@@ -171,7 +167,7 @@ static void pop_register(struct unpacking *p, int row)
         .batch_end = p->batch_end,
         .message_count = (uint32_t)count + (uint32_t)(conflated > 0 ? conflated : 0),
         .conflated = conflated,
-        .fingerprint = fingerprint,
+        .fingerprint = txn_hash_fingerprint(hashes, count),
         .expires_mono_ms = clock_mono_ms() +
                            (uint64_t)pg_get_int4(p->r, row, POP_LEASE_SECONDS) * 1000u +
                            REGISTRY_MARGIN_MS,
@@ -180,7 +176,6 @@ static void pop_register(struct unpacking *p, int row)
                   call->request->uses_board && pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
                   pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
     };
-    const struct txn_hash *hashes = (const struct txn_hash *)(const void *)p->ids.hashes.p;
     for (size_t i = 0; i < count; i++)
         batch.offsets_checksum +=
             txn_hash_at(&hashes[i], batch.batch_end - (int64_t)(count - 1 - i));
@@ -270,7 +265,6 @@ ssize_t pop_deliver(const struct pop_call *call, const PGresult *r, int first, i
     buf_free(&leased);
     buf_free(&p.plain);
     pop_ids_free(&p.ids);
-    buf_free(&p.sorted);
     buf_free(&p.lost);
     return p.undecryptable ? -1 : (ssize_t)p.messages;
 }
