@@ -24,9 +24,15 @@ static void render_head(struct pop_rendering *p, const struct pop_message *first
     BUF_PUT_LITERAL(out, ",\"messages\":[");
 }
 
-static void render_tail(struct buf *tail, const struct pop_delivery *d)
+#define TAIL_START ",\"partitionId\":"
+
+static void render_tail(struct pop_rendering *p, const struct pop_message *m)
 {
+    const struct pop_delivery *d = m->delivery;
+    struct buf *tail = &p->tail;
     buf_clear(tail);
+    BUF_PUT_LITERAL(tail, TAIL_START);
+    json_write_uuid(tail, &m->partition_id);
     BUF_PUT_LITERAL(tail, ",\"partition\":");
     json_write_string(tail, d->partition);
     BUF_PUT_LITERAL(tail, ",\"leaseId\":\"");
@@ -58,7 +64,10 @@ static void render_message(struct pop_rendering *p, const struct pop_message *m)
         buf_putc(out, ',');
     }
     if (m->new_delivery)
-        render_tail(&p->tail, m->delivery);
+        render_tail(p, m);
+    else if (!uuid_equal(&m->partition_id, &p->partition_id)) /* each job has its own */
+        uuid_format(&m->partition_id, p->tail.p + strlen(TAIL_START "\""));
+    p->partition_id = m->partition_id;
     if (m->created_us != p->created_us || p->created[0] == '\0') {
         p->created_us = m->created_us;
         clock_iso_utc(m->created_us, p->created);
@@ -75,8 +84,6 @@ static void render_message(struct pop_rendering *p, const struct pop_message *m)
     buf_put(out, p->created, CLOCK_ISO_SIZE - 1);
     BUF_PUT_LITERAL(out, "\",\"offset\":");
     buf_put_int(out, m->offset);
-    BUF_PUT_LITERAL(out, ",\"partitionId\":");
-    json_write_uuid(out, &m->partition_id);
     buf_put_slice(out, buf_slice(&p->tail));
 }
 

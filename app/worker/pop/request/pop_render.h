@@ -12,7 +12,8 @@ struct pop_rendering {
     struct buf body;
     const char *content_type; /* of the complete body; NULL = JSON */
     struct pop_frames frames;
-    struct buf tail; /* the end of a message, which those of one delivery share */
+    struct buf tail;          /* the end of a message, which those of one delivery share */
+    struct uuid partition_id; /* that stands in it */
     int64_t created_us;
     char created[CLOCK_ISO_SIZE]; /* the same as text */
 };
