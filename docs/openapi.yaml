@@ -1951,6 +1951,7 @@ paths:
       description: |
         - It deletes exactly those messages, whatever `retentionKeepLast` says. Offsets and deduplication go on. Dead letters, replays, traces and the copies in reading queues stay.
         - It commits in steps, and goes on if the client leaves. A repeat is harmless, so send it again after a 503.
+          A group that subscribes or seeks back between two steps makes it end with 409, and the earlier steps stand.
         - A job queue gets 400 with the code `not_ordered`, and an offset beyond the end 400 with `offset_out_of_range`. An unknown queue or partition gets 404 with `queue_not_found` or `partition_not_found`.
         - Any other field or query parameter gets 400, because it may be a misspelt `dryRun`.
       tags: [Queues]
@@ -1969,7 +1970,7 @@ paths:
                 partition: {$ref: '#/components/schemas/Name'}
                 beforeOffset: {type: integer, minimum: 0, maximum: 9007199254740991, description: The first offset that stays. At most the partition's highWatermark.}
                 partitionId: {type: string, format: uuid, description: Refuse if the partition has another id.}
-                force: {type: boolean, default: false, description: Also delete what a group or reader has not finished. It counts as expired unread.}
+                force: {type: boolean, default: false, description: Also delete what a group or reader has not finished. It counts as expired unread. A lease on it can still be acked.}
                 override: {type: boolean, default: false, description: A protected queue needs it.}
                 dryRun: {type: boolean, default: false, description: 'Give the same answer or refusal, and delete nothing.'}
       responses:
