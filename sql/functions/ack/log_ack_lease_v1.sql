@@ -81,7 +81,7 @@ begin
             select stored.name as partition,
                    claim.lease_seconds, segment.base_offset, segment.created_at, segment.blob,
                    stored.last_offset > ack.upto + 1 as more
-            from queen.log_partition_v1(ack.pid) as stored
+            from queen.log_partition_span_v1(ack.pid) as stored
             cross join lateral queen.log_plain_claim_v1(
                 stored.queue_id, p_next_queues[ack.ord], ack.consumer_group,
                 p_next_seconds[ack.ord]) as claim

@@ -11,13 +11,13 @@ create or replace function queen.log_undelayed_claim_v1(
 returns table (lease_seconds int, name text, dies_whole boolean, limited boolean)
 language sql stable
 as $$
-    select queen.lease_seconds_v1(row(q.*), p_group, p_seconds), q.name,
-           queen.batch_dies_whole_v1(row(q.*), p_group),
-           queen.claim_is_restricted_v1(row(q.*), p_group)
+    select queen.lease_seconds_v1(row(q.*), m.consumer_group, p_seconds), q.name,
+           queen.batch_dies_whole_v1(row(q.*), m.consumer_group),
+           queen.claim_is_limited_v1(row(q.*), m.consumer_group)
     from queen.queues q
     join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     where q.id = p_queue_id
-      and (q.name = p_queue or p_queue is null)
+      and (q.name = p_queue) is not false
       and queen.claim_is_undelayed_v1(q, m)
     offset 0;
 $$;

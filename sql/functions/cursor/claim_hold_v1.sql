@@ -63,7 +63,10 @@ as $$
            nullif(greatest(h.delay_end, h.window_end, p_now), p_now)
     from (
         select queen.lease_is_live_v1(p_cursor, p_now) as leased,
-               queen.claim_pause_v1(p_queue, p_cursor.consumer_group) as halt,
+               case -- so that the planner drops the call when there is no queue
+                   when p_queue.paused is not null
+                       then queen.claim_pause_v1(p_queue, p_cursor.consumer_group)
+               end as halt,
                p_cursor.released_at > p_now
                and p_cursor.released_pauses
                and (p_cursor.released_signal = 'retry'

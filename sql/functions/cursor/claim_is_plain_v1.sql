@@ -6,5 +6,5 @@ returns boolean
 language sql immutable
 as $$
     select queen.claim_is_undelayed_v1(p_queue, p_subscription)
-    and not queen.claim_is_restricted_v1(p_queue, p_subscription.consumer_group);
+    and not queen.claim_is_limited_v1(p_queue, p_subscription.consumer_group);
 $$;

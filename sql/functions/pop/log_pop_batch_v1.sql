@@ -75,7 +75,7 @@ begin
                        least(locked.wanted + p_budgets[claim.rank] - 1, stored.last_offset) as upto,
                        (stored.last_offset >= locked.wanted + p_budgets[claim.rank]
                         or locked.retries) is true as more
-                from queen.log_partition_v1(claim.id) as stored
+                from queen.log_partition_span_v1(claim.id) as stored
                 where locked.wanted between stored.log_start and stored.last_offset
                   and stored.last_created_at <= v_now
                   and stored.name <> queen.job_partition_name_v1()
@@ -86,20 +86,25 @@ begin
                 p_lease_seconds[claim.rank]) as plain
             -- 3. Find the batch's segments. They must hold its first message, and fit in c_most.
             cross join lateral (
-                select array_agg(segment.ctid) as places
-                from queen.log_segments segment
-                where segment.partition_id = claim.id
-                  and segment.end_offset >= locked.wanted
-                  and segment.base_offset <= part.upto
-                  and segment.base_offset >= (
-                      select head.base_offset
-                      from queen.log_segments head
-                      where head.partition_id = claim.id and head.base_offset <= locked.wanted
-                      order by head.base_offset desc
-                      limit 1
-                  )
+                select array_agg(segment.place) as places
+                from (
+                    select stored.ctid as place, stored.base_offset, length(stored.blob) as bytes,
+                           queen.log_segment_header_v1(stored.blob) as header
+                    from queen.log_segments stored
+                    where stored.partition_id = claim.id
+                      and stored.end_offset >= locked.wanted
+                      and stored.base_offset <= part.upto
+                      and stored.base_offset >= (
+                          select head.base_offset
+                          from queen.log_segments head
+                          where head.partition_id = claim.id and head.base_offset <= locked.wanted
+                          order by head.base_offset desc
+                          limit 1
+                      )
+                    offset 0
+                ) as segment
                 having min(segment.base_offset) <= locked.wanted
-                  and sum(queen.log_segment_size_v1(segment.blob)::int)
+                  and sum(queen.log_header_size_v1(segment.header, segment.bytes)::int)
                       + queen.log_answer_size_v1(0, part.upto - locked.wanted + 1) <= c_most
             ) as segments
             -- 4. If the broker chose the size, leave out a batch that autopilot limits.

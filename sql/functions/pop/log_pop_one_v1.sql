@@ -64,13 +64,14 @@ begin
             for update of candidate skip locked
         ) as locked
         -- 2. Check that the claim is plain.
-        cross join lateral queen.log_partition_v1(claim.id) as part
+        cross join lateral queen.log_partition_span_v1(claim.id) as part
         cross join lateral queen.log_plain_claim_v1(
             part.queue_id, p_queues[claim.rank], p_groups[claim.rank],
             p_lease_seconds[claim.rank]) as plain
         -- 3. Find the segment of the next message. It must fit in p_most_bytes.
         cross join lateral (
-            select stored.base_offset, stored.end_offset, stored.created_at, stored.blob
+            select stored.base_offset, stored.end_offset, stored.created_at, stored.blob,
+                   queen.log_segment_header_v1(stored.blob) as header
             from queen.log_segments stored
             where stored.partition_id = claim.id and stored.base_offset <= locked.wanted
             order by stored.base_offset desc
@@ -81,7 +82,8 @@ begin
           and segment.created_at <= v_now
           and part.name <> queen.job_partition_name_v1()
           and (p_most_bytes is null
-               or queen.log_answer_size_v1(queen.log_segment_size_v1(segment.blob), 1)
+               or queen.log_answer_size_v1(
+                   queen.log_header_size_v1(segment.header, length(segment.blob)), 1)
                    <= p_most_bytes)
         offset 0
     ) as message
