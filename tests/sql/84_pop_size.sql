@@ -38,5 +38,18 @@ select is(pg_temp.moved('one'), 'small', 'leaves its cursor alone');
 select is(pg_temp.rows($$select sum(take), max(batch_end) from queen.log_pop_multi_v1('{ns.q}', '{big}', '{cut}', '{9}', '{1}',
                          '{0}', '{w}', '{f}', '{all}', '{""}', p_cut_bytes => 1500)$$), '(2,1)', 'p_cut_bytes ends a claim early');
 
+-- A blob outside its row, whose zstd header states 64 KiB.
+select pg_temp.push('ns.q', 'outside', '{o}');
+update queen.log_segments set blob = decode('28b52ffda4ad11010030' || repeat('00', 9000), 'hex')
+where partition_id = pg_temp.pid('ns.q', 'outside');
+create temp view fetches as
+select pg_stat_get_xact_numscans(i.indexrelid) as n
+from pg_class c join pg_index i on i.indrelid = c.reltoastrelid
+where c.oid = 'queen.log_segments'::regclass;
+select n as fetched from fetches \gset
+select is(pg_temp.rows(format($$select take from queen.log_pop_batch_v1('{1}', array[%L]::uuid[], '{one}', '{2}', '{0}', '{w}', '{f}', '{ns.q}', 65792)$$,
+                              pg_temp.pid('ns.q', 'outside'))), '(1)', 'a large segment that just fits');
+select is(n - :fetched, 1::bigint, 'its size takes one fetch') from fetches;
+
 select * from finish();
 rollback;
