@@ -106,5 +106,11 @@ select matches(pg_temp.pop('held-any', 'w'), '^wait 3\d{6}$', 'a poll waits unti
 select is((select entry::json ->> 'state' from queen.why_queue_v1('held-any', '', '', 9, 0, p_metadata => true, p_by_cause => false, p_cause => '') offset 1), 'window_buffer', 'why names the hold');
 select is(pg_temp.delivering('other-'), 'any auto pinned discover ready one batch serve newest ack push', 'other queues still deliver');
 
+select pg_temp.prepare('resting'), pg_temp.pop('resting', 'w') \g /dev/null
+select pg_temp.expire('resting') \g /dev/null
+update queen.queues set paused_groups = '{g}' where name = 'resting';
+select is((select hold.reason from queen.queues q, queen.log_cursor_v1(pg_temp.pid('resting'), 'g') as c, queen.claim_hold_v1(c, clock_timestamp(), q) as hold
+           where q.name = 'resting'), 'group_paused', 'a group is held in a queue that was never paused');
+
 select * from finish();
 rollback;

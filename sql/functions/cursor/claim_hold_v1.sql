@@ -64,7 +64,7 @@ as $$
     from (
         select queen.lease_is_live_v1(p_cursor, p_now) as leased,
                case -- so that the planner drops the call when there is no queue
-                   when p_queue.paused is not null
+                   when p_queue.id is not null
                        then queen.claim_pause_v1(p_queue, p_cursor.consumer_group)
                end as halt,
                p_cursor.released_at > p_now
