@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/batch', 'worker/pop', 'worker/push', 'worker/sqs', 'worker/transaction'];
+const ONE_WAY_FOLDERS = ['worker/append', 'worker/batch', 'worker/pop', 'worker/push', 'worker/sqs', 'worker/transaction'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
@@ -58,7 +58,7 @@ test('only the state machine of a pop changes its state, and its opening comment
 });
 
 const STATE_MACHINES = [
-  { folder: 'worker/push', machine: 'push_call.c', header: 'push_call.h', prefix: 'PUSH' },
+  { folder: 'worker/append', machine: 'push_call.c', header: 'push_call.h', prefix: 'PUSH' },
   { folder: 'worker/transaction', machine: 'transaction.c', header: 'transaction_types.h', prefix: 'TXN' },
 ];
 

@@ -12,10 +12,10 @@
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
 #include "worker/admission/admission.h"
+#include "worker/append/push_gate.h"
 #include "worker/call/report.h"
 #include "worker/control/erase_plan.h"
 #include "worker/control/removal.h"
-#include "worker/push/push_gate.h"
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(plan_statement, "erase_plan",

@@ -4,8 +4,8 @@
 
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
+#include "worker/append/push_types.h"
 #include "worker/messages/dlq.h"
-#include "worker/push/push_types.h"
 
 PG_STATEMENT(letters_statement, "job_letters",
              "select " DLQ_LETTER_SQL ", partition_id, \"offset\", before,"

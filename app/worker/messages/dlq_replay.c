@@ -14,10 +14,10 @@
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
+#include "worker/append/push_types.h"
 #include "worker/call/admin.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push_types.h"
 #include "worker/wait/wake.h"
 
 #define REPLAY_ID_PREFIX "dlq:"

@@ -5,9 +5,9 @@
 #include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
+#include "worker/append/push_link.h"
 #include "worker/core/payload.h"
 #include "worker/push/flow_params.h"
-#include "worker/push/push_link.h"
 #include "worker/push/push_render.h"
 
 void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,

@@ -6,11 +6,11 @@
 #include "worker/access/size_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/append/push_condition.h"
 #include "worker/core/decline.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
 #include "worker/push/flow_params.h"
-#include "worker/push/push_condition.h"
 
 void push_write_offset(struct buf *out, const struct push_item *item)
 {

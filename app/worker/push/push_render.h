@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_RENDER_H
 #define WORKER_PUSH_RENDER_H
 
-#include "worker/push/push_call.h"
+#include "worker/append/push_call.h"
 
 /* counts_only: the answer has no result for each item. */
 void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only);

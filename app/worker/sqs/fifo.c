@@ -5,7 +5,7 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "worker/admission/admission.h"
-#include "worker/push/push_limit.h"
+#include "worker/append/push_limit.h"
 #include "worker/push/push_render.h"
 #include "worker/sqs/queue.h"
 #include "worker/sqs/sequence.h"

@@ -6,9 +6,9 @@
 #include "shm/registry.h"
 #include "worker/access/key_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/append/push_gate.h"
+#include "worker/append/push_types.h"
 #include "worker/core/queue_list.h"
-#include "worker/push/push_gate.h"
-#include "worker/push/push_types.h"
 #include "worker/sqs/queue.h"
 #include "worker/wait/wake.h"
 

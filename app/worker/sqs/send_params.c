@@ -4,7 +4,7 @@
 
 #include "log/spread.h"
 #include "wire/json_field.h"
-#include "worker/push/push_call.h"
+#include "worker/append/push_call.h"
 #include "worker/sqs/digest.h"
 #include "worker/sqs/queue.h"
 #include "worker/sqs/text.h"

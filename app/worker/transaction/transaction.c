@@ -69,9 +69,9 @@
 #include "worker/access/id_guard.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
+#include "worker/append/push_delay.h"
+#include "worker/append/push_key.h"
 #include "worker/kv/kv_audit.h"
-#include "worker/push/push_delay.h"
-#include "worker/push/push_key.h"
 #include "worker/push/push_params.h"
 #include "worker/push/push_render.h"
 #include "worker/transaction/transaction_answer.h"
@@ -366,7 +366,7 @@ static void restore_hashes(struct transaction *t, struct slice gaps)
 }
 
 /* A pushed duplicate refuses the transaction. But if it bars the conditional pushes to other
- * partitions (push/README.md), another attempt must first tell whether those are repeats too or
+ * partitions (append/README.md), another attempt must first tell whether those are repeats too or
  * have a conflict. That attempt cannot commit. */
 static void drop_duplicates(struct transaction *t)
 {

@@ -7,10 +7,10 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
+#include "worker/append/push_delay.h"
 #include "worker/core/group_activity.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/flow_params.h"
-#include "worker/push/push_delay.h"
 #include "worker/push/push_render.h"
 #include "worker/wait/wake.h"
 

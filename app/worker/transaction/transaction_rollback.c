@@ -3,7 +3,7 @@
 
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
-#include "worker/push/push_call.h"
+#include "worker/append/push_call.h"
 
 #include <stdio.h>
 

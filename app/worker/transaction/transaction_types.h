@@ -4,10 +4,10 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
+#include "worker/append/push_conflict_check.h"
+#include "worker/append/push_limit.h"
+#include "worker/append/push_link.h"
 #include "worker/kv/kv_ops.h"
-#include "worker/push/push_conflict_check.h"
-#include "worker/push/push_limit.h"
-#include "worker/push/push_link.h"
 #include "worker/timers/timer_ops.h"
 
 enum { TXN_MAX_KV_OPS = 64 };

@@ -1,5 +1,5 @@
 /* What a committed stream cycle reports and tells the dedup index.
- * objects: worker/streams/stream_sinks worker/push/push_group */
+ * objects: worker/streams/stream_sinks worker/append/push_group */
 #include "worker/push/push_params.h"
 #include "worker/streams/stream_sinks.h"
 #include "worker/streams/streams.h"

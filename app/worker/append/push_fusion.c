@@ -1,0 +1,370 @@
+/* Push fusion: items gather per partition while its previous segment is being committed, and one
+ * transaction takes the waiting segments of many partitions (design, section 2). Batch size is
+ * emergent: an idle lane flushes at the end of the round in which the first item came. */
+#include "worker/append/push_fusion.h"
+
+#include "shm/turn.h"
+#include "worker/append/push_spool.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    CONTESTED_MS = 100,               /* see push_fusion_contested() */
+    GAPS_MS = 1000,                   /* see push_fusion_expects_gaps() */
+    EXPIRY_CHECK_MS = 250,
+    TURN_YIELD_MS = 1, /* for the next worker to take its turn */
+};
+
+struct push_partition_key {
+    struct slice queue, partition;
+};
+
+static bool push_partition_equal(const struct table_node *node, const void *key)
+{
+    const struct push_partition *p = TABLE_OWNER(node, const struct push_partition, node);
+    const struct push_partition_key *k = key;
+    return slice_equal(p->queue, k->queue) && slice_equal(p->partition, k->partition);
+}
+
+static struct push_partition *push_partition_get(struct push_fusion *fusion, struct slice queue,
+                                                 struct slice partition)
+{
+    struct push_partition_key key = {queue, partition};
+    uint64_t hash = table_hash(queue, partition);
+    struct table_node *node = table_find(&fusion->partitions, hash, &key);
+    if (node != NULL)
+        return TABLE_OWNER(node, struct push_partition, node);
+    struct push_partition *p = mem_zalloc(sizeof *p + queue.n + partition.n);
+    memcpy(p->names, queue.p, queue.n);
+    memcpy(p->names + queue.n, partition.p, partition.n);
+    p->queue = (struct slice){p->names, queue.n};
+    p->partition = (struct slice){p->names + queue.n, partition.n};
+    TAILQ_INIT(&p->waiting);
+    table_insert(&fusion->partitions, &p->node, hash);
+    return p;
+}
+
+static struct push_segment *push_segment_new(struct push_partition *p)
+{
+    struct push_segment *s = mem_zalloc(sizeof *s);
+    s->partition = p;
+    return s;
+}
+
+void push_segment_free(struct push_segment *s)
+{
+    free(s->items);
+    free(s->index);
+    free(s);
+}
+
+/* The index finds a hash in a segment: open addressing over item numbers + 1. Small segments are
+ * scanned instead. */
+enum { SEGMENT_SCAN = 8 };
+
+static size_t push_segment_slot(const struct push_segment *s, const struct txn_hash *hash)
+{
+    uint64_t h;
+    memcpy(&h, hash->bytes, sizeof h);
+    size_t at = (size_t)h & s->index_mask;
+    while (s->index[at] != 0 &&
+           memcmp(&s->items[s->index[at] - 1]->message.hash, hash, sizeof *hash) != 0)
+        at = (at + 1) & s->index_mask;
+    return at;
+}
+
+static bool push_segment_has(const struct push_segment *s, const struct txn_hash *hash)
+{
+    if (s->index != NULL)
+        return s->index[push_segment_slot(s, hash)] != 0;
+    for (size_t i = 0; i < s->count; i++)
+        if (memcmp(&s->items[i]->message.hash, hash, sizeof *hash) == 0)
+            return true;
+    return false;
+}
+
+static void push_segment_reindex(struct push_segment *s)
+{
+    size_t size = 4 * SEGMENT_SCAN;
+    while (size < 2 * s->cap)
+        size *= 2;
+    free(s->index);
+    s->index = mem_zalloc(size * sizeof *s->index);
+    s->index_mask = size - 1;
+    for (size_t i = 0; i < s->count; i++)
+        s->index[push_segment_slot(s, &s->items[i]->message.hash)] = (uint32_t)i + 1;
+}
+
+static void push_segment_append(struct push_segment *s, struct push_item **items, size_t count)
+{
+    if (s->count + count > s->cap) {
+        size_t cap = s->cap == 0 ? count : 2 * (s->count + count);
+        s->items = mem_realloc(s->items, cap * sizeof(struct push_item *));
+        s->cap = cap;
+        if (s->count + count > SEGMENT_SCAN)
+            push_segment_reindex(s);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (s->index != NULL)
+            s->index[push_segment_slot(s, &items[i]->message.hash)] = (uint32_t)s->count + 1;
+        s->items[s->count++] = items[i];
+    }
+}
+
+/* Whether the group may join the segment. An id that another request has already put there may
+ * not: whether it is a duplicate depends on the queue's window, which only SQL knows, so it goes
+ * into the next segment, which is probed after this one is committed. */
+static bool push_segment_admits(const struct push_segment *s, const struct push_group *group)
+{
+    if (s->closed || s->bytes >= SEGMENT_FUSE_BYTES ||
+        s->limited != group->items[0]->request->limited ||
+        group->items[0]->request->deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS)
+        return false;
+    for (size_t i = 0; i < group->count; i++)
+        if (push_segment_has(s, &group->items[i]->message.hash))
+            return false;
+    return true;
+}
+
+static void push_partition_ready(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (p->in_flight || p->is_ready || TAILQ_EMPTY(&p->waiting))
+        return;
+    p->is_ready = true;
+    /* One request for thousands of partitions must not make all others wait for its end. */
+    if (TAILQ_FIRST(&p->waiting)->items[0]->request->count > FLUSH_MAX_SEGMENTS) {
+        TAILQ_INSERT_TAIL(&fusion->ready, p, link);
+    } else {
+        if (fusion->last_small == NULL)
+            TAILQ_INSERT_HEAD(&fusion->ready, p, link);
+        else
+            TAILQ_INSERT_AFTER(&fusion->ready, fusion->last_small, p, link);
+        fusion->last_small = p;
+    }
+    loop_task_queue(fusion->w->loop, &fusion->fire_task);
+    if (!loop_timer_armed(&fusion->expiry_timer))
+        loop_timer_set(fusion->w->loop, &fusion->expiry_timer,
+                       loop_now_ms(fusion->w->loop) + EXPIRY_CHECK_MS);
+}
+
+static void push_partition_unready(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (fusion->last_small == p)
+        fusion->last_small = TAILQ_PREV(p, push_partitions, link);
+    TAILQ_REMOVE(&fusion->ready, p, link);
+    p->is_ready = false;
+}
+
+static void fusion_add_part(struct worker *w, const struct push_group *group)
+{
+    struct push_fusion *fusion = w->push;
+    struct push_partition *p = push_partition_get(fusion, group->queue, group->partition);
+    struct push_segment *s = TAILQ_LAST(&p->waiting, push_segments);
+    if (s == NULL || !push_segment_admits(s, group)) {
+        s = push_segment_new(p);
+        s->limited = group->items[0]->request->limited;
+        s->since_ms = loop_now_ms(w->loop);
+        s->deadline_ms = group->items[0]->request->deadline_ms;
+        TAILQ_INSERT_TAIL(&p->waiting, s, link);
+    }
+    push_segment_append(s, group->items, group->count);
+    if (group->items[0] == group->items[0]->request->items)
+        pacer_arrived(&fusion->pacer, 1);
+    s->bytes += group->bytes;
+    fusion->waiting_bytes += group->bytes;
+    push_partition_ready(fusion, p);
+}
+
+/* Pops read whole segments, however few of the messages they take. */
+void push_fusion_add(struct worker *w, const struct push_group *group)
+{
+    struct push_group part = {
+        .queue = group->queue, .partition = group->partition, .items = group->items};
+    for (size_t i = 0; i < group->count; i++) {
+        part.count++;
+        part.bytes += store_message_bytes(&group->items[i]->message);
+        if (part.bytes < SEGMENT_FUSE_BYTES && i + 1 < group->count)
+            continue;
+        fusion_add_part(w, &part);
+        part.items += part.count;
+        part.count = part.bytes = 0;
+    }
+}
+
+/* A partition without waiting segments and flight is forgotten. */
+static void push_partition_done(struct push_fusion *fusion, struct push_partition *p)
+{
+    if (p->in_flight || !TAILQ_EMPTY(&p->waiting))
+        return;
+    if (p->is_ready)
+        push_partition_unready(fusion, p);
+    table_remove(&fusion->partitions, &p->node);
+    free(p);
+}
+
+void push_turn_end(struct worker *w, struct push_partition *p)
+{
+    uint64_t others = turn_end(w->shm, p->node.hash, &w->slot);
+    p->in_flight = false;
+    p->yields_ms = others != 0 ? loop_now_ms(w->loop) + TURN_YIELD_MS : 0;
+    w->push->waiting_slots |= others;
+}
+
+void push_segment_landed(struct worker *w, struct push_segment *s)
+{
+    struct push_partition *p = s->partition;
+    s->partition = NULL;
+    push_turn_end(w, p);
+    push_partition_ready(w->push, p);
+    push_partition_done(w->push, p);
+}
+
+void push_segment_again(struct worker *w, struct push_segment *s)
+{
+    struct push_partition *p = s->partition;
+    s->closed = true;
+    push_turn_end(w, p);
+    TAILQ_INSERT_HEAD(&p->waiting, s, link);
+    w->push->waiting_bytes += s->bytes;
+    push_partition_ready(w->push, p);
+}
+
+void push_fusion_contested(struct worker *w)
+{
+    w->push->contested_until_ms = loop_now_ms(w->loop) + CONTESTED_MS;
+    pacer_shared(&w->push->pacer);
+}
+
+bool push_fusion_expects_gaps(const struct worker *w)
+{
+    return loop_now_ms(w->loop) < w->push->contested_until_ms + GAPS_MS;
+}
+
+struct store_segment push_segment_view(const struct push_segment *s)
+{
+    return (struct store_segment){.queue = s->partition->queue,
+                                  .partition = s->partition->partition,
+                                  .list = s->items,
+                                  .count = s->count,
+                                  .message = push_items_message,
+                                  .vouch = s->vouch};
+}
+
+struct push_segment *push_partition_take(struct push_fusion *fusion, struct push_partition *p)
+{
+    struct push_segment *s = TAILQ_FIRST(&p->waiting);
+    TAILQ_REMOVE(&p->waiting, s, link);
+    push_partition_unready(fusion, p);
+    p->in_flight = true;
+    p->blocked_ms = 0;
+    fusion->waiting_bytes -= s->bytes;
+    return s;
+}
+
+bool push_outage(const struct worker *w, uint64_t since_ms)
+{
+    return pg_lane_down_for(w->push_lane, w->settings.push_spool_after_ms) &&
+           loop_now_ms(w->loop) >= since_ms + (uint64_t)w->settings.push_spool_after_ms;
+}
+
+/* What waits for a database that is away goes to the spool, and so does what no connection comes
+ * free for until its deadline. None of it was sent. */
+static void push_expire(struct loop_timer *timer)
+{
+    struct push_fusion *fusion = TABLE_OWNER(timer, struct push_fusion, expiry_timer);
+    uint64_t now = loop_now_ms(fusion->w->loop);
+    struct push_partition *p, *next;
+    for (p = TAILQ_FIRST(&fusion->ready); p != NULL; p = next) {
+        next = TAILQ_NEXT(p, link);
+        struct push_segment *s = TAILQ_FIRST(&p->waiting);
+        if (s->deadline_ms > now && !push_outage(fusion->w, s->since_ms))
+            continue;
+        TAILQ_REMOVE(&p->waiting, s, link);
+        fusion->waiting_bytes -= s->bytes;
+        push_spool_segment(fusion->w, s, PUSH_FAILED);
+        push_segment_free(s);
+        push_partition_done(fusion, p);
+        next = TAILQ_FIRST(&fusion->ready);
+    }
+    if (!TAILQ_EMPTY(&fusion->ready))
+        loop_timer_set(fusion->w->loop, timer, now + EXPIRY_CHECK_MS);
+}
+
+void push_segment_fail(struct push_segment *s, enum push_status status, const char *why)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        struct push_call *push = s->items[i]->request;
+        if (push->failure[0] == '\0')
+            (void)snprintf(push->failure, sizeof push->failure, "%s", why);
+        push_item_settle(s->items[i], status);
+    }
+    s->count = 0;
+}
+
+void push_fusion_start(struct worker *w)
+{
+    struct push_fusion *fusion = mem_zalloc(sizeof *fusion);
+    fusion->w = w;
+    fusion->partitions.equal = push_partition_equal;
+    TAILQ_INIT(&fusion->ready);
+    pacer_init(&fusion->pacer, w->loop, &fusion->fire_task);
+    fusion->expiry_timer.fire = push_expire;
+    w->push = fusion;
+}
+
+typedef void item_diverter(struct worker *w, struct push_item *item, enum push_status status);
+
+/* Empties the segment. Returns the request of its last item. */
+static const struct push_call *divert_items(struct worker *w, struct push_segment *s,
+                                               item_diverter *divert, enum push_status status)
+{
+    const struct push_call *last = NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        last = s->items[i]->request;
+        divert(w, s->items[i], status);
+    }
+    s->count = 0;
+    return last;
+}
+
+/* A large request continues in the next segments. They go along, or they would overtake. */
+static void divert_segment(struct worker *w, struct push_segment *s, item_diverter *divert,
+                           enum push_status status)
+{
+    struct push_segments *waiting = &s->partition->waiting;
+    const struct push_call *last = divert_items(w, s, divert, status);
+    struct push_segment *next;
+    while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
+        TAILQ_REMOVE(waiting, next, link);
+        w->push->waiting_bytes -= next->bytes;
+        last = divert_items(w, next, divert, status);
+        push_segment_free(next);
+    }
+}
+
+void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
+{
+    if (s->limited)
+        push_segment_turn_back(w, s);
+    else
+        divert_segment(w, s, push_spool_add, otherwise);
+}
+
+static void item_settle(struct worker *, struct push_item *item, enum push_status status)
+{
+    push_item_settle(item, status);
+}
+
+void push_segment_turn_back(struct worker *w, struct push_segment *s)
+{
+    divert_segment(w, s, item_settle, PUSH_PENDING);
+}
+
+void push_segment_decline(struct worker *w, struct push_segment *s)
+{
+    push_segment_turn_back(w, s);
+    push_segment_landed(w, s);
+    push_segment_free(s);
+    loop_task_queue(w->loop, &w->push->fire_task); /* it tells those who wait for the turn */
+}
