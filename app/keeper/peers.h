@@ -1,5 +1,5 @@
 /* Finds out whether other hosts share the database, and notes that in the spool's directory. The
- * workers need the answer during an outage, also if the host has started in it (push_spool.h). */
+ * workers need the answer during an outage, also if the host has started in it (push_spool.c). */
 #ifndef KEEPER_PEERS_H
 #define KEEPER_PEERS_H
 

@@ -14,9 +14,7 @@
 #include "worker/access/gate.h"
 #include "worker/ack/ack.h"
 #include "worker/admission/admission.h"
-#include "worker/append/push_dispatch.h"
-#include "worker/append/push_spool.h"
-#include "worker/append/push_whole.h"
+#include "worker/append/push_call.h"
 #include "worker/core/decline.h"
 #include "worker/core/group_activity.h"
 #include "worker/core/memory.h"
@@ -226,13 +224,14 @@ static bool worker_start(struct worker_process *p, struct err *err)
         return false;
     const struct wake_callbacks on_wake = {pop_answer_parked, push_dispatch_soon};
     pop_engine_start(w);
-    push_dispatch_start(w);
-    if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err) || !push_spool_start(w, err))
+    if (!ack_pipe_start(w, err) || !wake_start(w, on_wake, err))
         return false;
     session_use_queue_defaults(s);
     unsigned lock_ms = worker_lock_timeout_ms(s);
     w->push_lane =
         worker_lane(w, "push", s->push_connections, PUSH_LOCK_MS, push_dispatch_lane_idle);
+    if (!push_start(w, err))
+        return false;
     w->pop_lane = worker_lane(w, "pop", s->pop_connections, 0, pop_lane_idle);
     w->ack_lane = worker_lane(w, "ack", s->ack_connections, lock_ms, NULL);
     pg_lane_warm(w->push_lane);
@@ -253,7 +252,6 @@ static bool worker_start(struct worker_process *p, struct err *err)
     pop_holders_start(w, pop_calls_named);
     pg_progress_start(w->loop, w->admin_lane);
     admission_start(w, routes_dispatch);
-    push_whole_start(w);
     transaction_limiter_start(w);
     struct fcgi_server_config config = {
         .listen_fd = 0, /* spawn-fcgi and systemd hand the listening socket over as stdin */

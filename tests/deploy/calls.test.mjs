@@ -58,7 +58,7 @@ test('only the state machine of a pop changes its state, and its opening comment
 });
 
 const STATE_MACHINES = [
-  { folder: 'worker/append', machine: 'push_call.c', header: 'push_call.h', prefix: 'PUSH' },
+  { folder: 'worker/append', machine: 'push_call.c', header: 'push_call.c', prefix: 'PUSH' },
   { folder: 'worker/transaction', machine: 'transaction.c', header: 'transaction_types.h', prefix: 'TXN' },
 ];
 
@@ -83,6 +83,12 @@ for (const folder of ['worker/push', 'worker/pop', 'worker/ack']) {
     assert.deepEqual(uses.filter(([, file]) => !FOR_HTTP.test(file)), []);
   });
 }
+
+test('the library for appending reads no request and writes no answer', () => {
+  const uses = symbols('worker/append', sourcesOf('worker/append'), '--undefined-only');
+  assert.ok(uses.length > 0, 'nm shows no call');
+  assert.deepEqual(uses.filter(([name]) => OF_HTTP.test(name) || name === 'request_input_refuse'), []);
+});
 
 test('outside worker/sqs, only the router uses that folder, and only through endpoint.h', () => {
   const app = join(checkout, 'app');

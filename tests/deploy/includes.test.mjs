@@ -41,3 +41,14 @@ test('only a program includes its own headers', () => {
     [...used].filter((other) => programs.includes(top(other)) && top(other) !== top(folder)).map((other) => `${folder} -> ${other}`));
   assert.deepEqual(foreign, []);
 });
+
+test('other folders include exactly those headers of worker/append that its README lists', () => {
+  const read = (file) => readFileSync(join(app, file), 'utf8');
+  const found = (text, pattern) => [...text.matchAll(pattern)].map(([, name]) => name);
+  const others = readdirSync(app, { recursive: true }).filter((file) => /\.[ch]$/.test(file) && dirname(file) !== 'worker/append');
+  const included = (file) => found(read(file), /^#include "worker\/append\/(.+)"/gm);
+  const listed = found(read('worker/append/README.md'), /^\| `(\w+\.h)` \|/gm);
+  assert.ok(listed.length <= 5);
+  const reached = [...others, ...listed.map((header) => `worker/append/${header}`)].flatMap(included);
+  assert.deepEqual([...new Set(reached)].sort(), listed.sort());
+});

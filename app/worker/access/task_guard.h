@@ -1,7 +1,7 @@
 /* Keeps a task's request from creating its queue, which would be an ordered one without the task's
  * options. The client gets 404, sends the task's definition, and repeats the request.
  *
- * A push asks PostgreSQL only if it must (append/push_task.h), and a pop uses must_exist. */
+ * A push asks PostgreSQL only if it must (append/push_task.c), and a pop uses must_exist. */
 #ifndef WORKER_TASK_GUARD_H
 #define WORKER_TASK_GUARD_H
 

@@ -2,7 +2,7 @@
 #ifndef WORKER_PUSH_CONDITION_H
 #define WORKER_PUSH_CONDITION_H
 
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 
 /* Returns the first item that has a condition although its queue has chosen its partition, or a
  * previousTs behind another item of its partition, and sets err. The conditions must be derived.
@@ -37,8 +37,8 @@ struct push_conflict {
     struct uuid partition_id; /* never shown: the refusal may have undone its creation */
     int64_t next;             /* the partition's next offset */
     bool history_changed;     /* the previousTs of its segment does not hold */
-    /* Set by push_conflict_check.h if the group's own conditions hold: the duplicate that bars it.
-     * `next` is then that of the duplicate's partition. */
+    /* Set by push_conflict_check_start() if the group's own conditions hold: the duplicate that
+     * bars it. `next` is then that of the duplicate's partition. */
     const struct push_item *repeat;
 };
 
@@ -57,5 +57,26 @@ const struct push_item *push_conflict_item(const struct push_conflict *conflict)
 
 /* Says why that item is refused, without naming its place in the request. */
 void push_conflict_text(const struct push_conflict *conflict, struct err *text);
+
+/* Deduplication finds the repeat of a successful append only within its window. The check finds
+ * older ones: it compares conflicting items with the messages at their expected offsets. */
+
+enum push_conflict_verdict {
+    CONFLICT_STANDS,    /* conflicts[at] is no repeat */
+    CONFLICT_REPEATS,   /* each group has items that are now PUSH_DUPLICATE, and not yet settled */
+    CONFLICT_UNDECIDED, /* the log could not be read */
+};
+
+/* Embedded in its request. */
+struct push_conflict_check {
+    struct worker *w;
+    struct push_conflict *conflicts; /* at least one */
+    size_t count, at;
+    void (*done)(struct push_conflict_check *check, enum push_conflict_verdict verdict);
+    struct pg_call pg; /* private */
+};
+
+/* Calls done() once, possibly from within. */
+void push_conflict_check_start(struct push_conflict_check *check, uint64_t deadline_ms);
 
 #endif

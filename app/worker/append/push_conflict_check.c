@@ -1,5 +1,5 @@
 /* Reads the expected offsets of one conflict after another, until one turns out to be no repeat. */
-#include "worker/append/push_conflict_check.h"
+#include "worker/append/push_condition.h"
 
 #include "base/logger.h"
 #include "pg/result.h"

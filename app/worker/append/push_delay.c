@@ -1,5 +1,5 @@
 /* Checks the delay of an item, and stores the delayed items of a push in one statement. */
-#include "worker/append/push_delay.h"
+#include "worker/append/push_steps.h"
 
 #include "base/clock.h"
 #include "base/logger.h"
@@ -8,7 +8,6 @@
 #include "pg/result.h"
 #include "wire/input.h"
 #include "worker/access/key_guard.h"
-#include "worker/append/push_originals.h"
 
 #include <stdio.h>
 
@@ -27,7 +26,8 @@ enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID, DELAY_POSTPONES };
 /* In the request's arena. */
 struct delay_call {
     struct pg_call pg;
-    struct push_call *push;
+    const struct push_call *push;
+    push_delays_done *done;
     struct timer_ops ops;
     struct store_segment *probes;
     size_t probe_count;
@@ -130,18 +130,17 @@ static void delay_build(struct pg_job *job, struct pg_params *params)
     timer_ops_bind_flows(&call->ops, params);
 }
 
-/* An item that repeats a message of the log stays PUSH_DELAYED. */
-static void delay_settle(struct push_item *item, const PGresult *r, int row)
+/* False: the item repeats a message of the log, and stays PUSH_DELAYED until its id is read. */
+static bool delay_decide(struct push_item *item, const PGresult *r, int row)
 {
     struct slice status = pg_get_bytes(r, row, DELAY_STATUS);
     if (slice_is(status, "duplicate")) {
         item->status = PUSH_DUPLICATE;
         item->message.id = pg_get_uuid(r, row, DELAY_FIRST_ID);
-    } else if (slice_is(status, "logged")) {
-        item->request->unsettled++;
-    } else {
+    } else if (!slice_is(status, "logged")) {
         item->status = slice_is(status, "scheduled") ? PUSH_QUEUED : PUSH_FAILED;
     }
+    return item->status != PUSH_DELAYED;
 }
 
 /* Tells the dedup index of a probe's row, and settles the items that repeat a message there. */
@@ -172,12 +171,11 @@ static void delay_probed(const struct delay_call *call, const PGresult *r, int r
 static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct delay_call *call = TABLE_OWNER(job, struct delay_call, pg.job);
-    struct push_call *push = call->push;
+    const struct push_call *push = call->push;
+    struct push_delays_result result = {.unsettled = call->pg.unsettled};
     if (outcome->status != PG_DONE) {
-        bool full = storage_stopped(push->w, outcome, call->pg.unsettled);
-        push->delays.outcome = outcome;
-        push->delays.unsettled = call->pg.unsettled;
-        push->done(push, full ? PUSH_CALL_STORAGE_FULL : PUSH_CALL_DELAYS_FAILED);
+        result.failure = outcome;
+        call->done(push->machine, result);
         return;
     }
     size_t probe_rows = call->new_ids ? 0 : call->probe_count;
@@ -191,15 +189,13 @@ static void delay_done(struct pg_job *job, const struct pg_outcome *outcome)
             continue;
         if (pg_get_bool(outcome->result, row, DELAY_POSTPONES))
             push_postponed_add(&postponed, item->timer);
-        delay_settle(item, outcome->result, row++);
+        result.decided += delay_decide(item, outcome->result, row++);
     }
     push_postponed_warn(&postponed, push->r);
     timer_ops_tell_keeper(push->w, &call->ops);
-    push->unsettled++; /* so that the call cannot end during the loop */
     for (row = 0; row < (int)probe_rows; row++)
         delay_probed(call, outcome->result, row);
-    if (--push->unsettled == 0)
-        push->resume(push);
+    call->done(push->machine, result);
 }
 
 /* Without a transactionId, an item takes the id that the broker has just made for its message. */
@@ -214,7 +210,7 @@ static bool delay_ids_are_new(const struct timer_ops *ops)
     return true;
 }
 
-bool push_delays_refuse_flows(struct push_call *push)
+const struct pg_outcome *push_delays_check_flows(const struct push_call *push)
 {
     for (const struct push_item *item = push->items; item < push->items + push->count; item++) {
         if (item->timer == NULL || item->timer->flow.n == 0 ||
@@ -226,23 +222,18 @@ bool push_delays_refuse_flows(struct push_call *push)
         struct pg_outcome *outcome = arena_alloc(request_arena(push->r), sizeof *outcome);
         *outcome = (struct pg_outcome){.status = PG_REFUSED, .sqlstate = "22023"};
         outcome->text = arena_cstr(request_arena(push->r), slice_of(why.text));
-        push->delays.outcome = outcome;
-        push->done(push, PUSH_CALL_DELAYS_FAILED);
-        return true;
+        return outcome;
     }
-    return false;
+    return NULL;
 }
 
-bool push_delays_store(struct push_call *push)
+void push_delays_store(const struct push_call *push, struct timer_ops ops, push_delays_done *done)
 {
     struct worker *w = push->w;
     struct arena *arena = request_arena(push->r);
-    struct timer_ops ops = {0};
-    push_delays_collect(arena, push->items, push->count, &ops);
-    if (ops.count == 0)
-        return false;
     struct delay_call *call = arena_alloc(arena, sizeof *call);
-    *call = (struct delay_call){.push = push, .ops = ops, .new_ids = delay_ids_are_new(&ops)};
+    *call = (struct delay_call){
+        .push = push, .done = done, .ops = ops, .new_ids = delay_ids_are_new(&ops)};
     call->probes = push_items_probes(arena, push->items, push->count, &call->probe_count);
     pg_call_init(&call->pg, w->loop, w->transaction_lane, push->deadline_ms);
     if (key_guard_can_decide(w, push->r))
@@ -250,5 +241,4 @@ bool push_delays_store(struct push_call *push)
     else
         delay_done(&call->pg.job,
                    &(struct pg_outcome){.status = PG_NOT_SENT, .text = KEY_GUARD_TIMEOUT_TEXT});
-    return true;
 }

@@ -1,11 +1,10 @@
-/* One push transaction: parameters, verdicts, duplicates, retries. */
+/* A flush stores the segments of many partitions in one transaction. This file runs its statement,
+ * settles the items, and decides what to try again after a failure. */
 #include "worker/append/push_flush.h"
 
 #include "base/logger.h"
 #include "pg/result.h"
 #include "pg/retry.h"
-#include "worker/append/push_originals.h"
-#include "worker/append/push_spool.h"
 #include "worker/batch/gather.h"
 #include "worker/pop/claim/pop_handover.h"
 #include "worker/wait/wake.h"
@@ -51,19 +50,19 @@ static void push_flush_free(struct push_flush *flush)
     free(flush);
 }
 
-/* All its items are settled. */
+/* Frees a segment that has no items left to store. */
 static void push_segment_settled(struct worker *w, struct push_segment *s)
 {
     push_segment_landed(w, s);
     push_segment_free(s);
 }
 
-/* To the spool, which the keeper replays under the same transaction ids. Only what is certainly not
- * stored: with the dedup window off a replay of a stored message would be delivered twice. */
+/* Only for a flush that is certainly not stored. Without a dedup window, the keeper would store a
+ * spooled copy of a committed message again. */
 static void push_flush_spool(struct push_flush *flush)
 {
     for (size_t i = 0; i < flush->count; i++) {
-        push_spool_segment(flush->w, flush->segments[i], PUSH_FAILED);
+        push_spool_segment(flush->w, flush->segments[i]);
         push_segment_settled(flush->w, flush->segments[i]);
     }
     push_flush_free(flush);
@@ -73,7 +72,7 @@ static void push_flush_retry(struct loop_timer *timer)
 {
     struct push_flush *flush = TABLE_OWNER(timer, struct push_flush, retry_timer);
     struct worker *w = flush->w;
-    /* A refusal stored nothing; while the database is away there is nobody to ask again. */
+    /* Nothing is stored yet, so the spool may take over if the database stays away. */
     if (!flush->retry && !pg_lane_connected(w->push_lane)) {
         if (push_outage(w, flush->segments[0]->since_ms))
             push_flush_spool(flush);
@@ -84,7 +83,7 @@ static void push_flush_retry(struct loop_timer *timer)
     pg_lane_submit(flush->w->push_lane, &flush->job);
 }
 
-/* Whether the first try committed is for SQL to find out, and so is everything after a refusal. */
+/* After a failure, the next statement searches: it must find out whether a try has committed. */
 static void push_flush_search(struct push_flush *flush)
 {
     if (flush->kind == FLUSH_KNOWN)
@@ -197,7 +196,7 @@ static void push_segment_duplicates(struct worker *w, struct push_segment *s, co
     push_originals_read(o);
 }
 
-/* Stored, but not answered yet: what the next flush and the parked pops have to know. */
+/* Wakes the polls and releases the partition's next segment. The items are settled later. */
 static void push_segment_stored(struct worker *w, struct push_segment *s,
                                 const struct uuid *partition_id, int64_t base)
 {
@@ -218,7 +217,7 @@ static struct push_segment *push_flush_take(struct push_flush *flush, const PGre
     return s;
 }
 
-/* What log_allocate_v1 did not store is not as it was thought to be: SQL looks. */
+/* log_allocate_v1 leaves out a segment whose vouch does not hold. Its next try is a search. */
 static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
                                   struct push_segment **stored)
 {
@@ -311,8 +310,8 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     if (handover != NULL)
         pop_handover_end(handover, r);
     for (size_t i = 0; i < count; i++) {
-        for (size_t k = 0; k < stored[i]->count; k++)
-            push_item_settle(stored[i]->items[k], PUSH_QUEUED);
+        push_items_settle(stored[i]->items, stored[i]->count,
+                          (struct push_verdict){.status = PUSH_QUEUED});
         push_segment_free(stored[i]);
     }
 }
@@ -332,8 +331,10 @@ static void push_flush_split(struct push_flush *flush)
 
 static void push_flush_give_up(struct push_flush *flush, const char *why)
 {
+    struct push_verdict verdict = {.status = flush->retry ? PUSH_UNKNOWN : PUSH_FAILED,
+                                   .failure = why};
     for (size_t i = 0; i < flush->count; i++) {
-        push_segment_fail(flush->segments[i], flush->retry ? PUSH_UNKNOWN : PUSH_FAILED, why);
+        push_items_settle(flush->segments[i]->items, flush->segments[i]->count, verdict);
         push_segment_settled(flush->w, flush->segments[i]);
     }
     push_flush_free(flush);
@@ -377,10 +378,10 @@ static void push_flush_done(struct pg_job *job, const struct pg_outcome *outcome
     }
     bool splits = flush->count > 1 && flush->kind != FLUSH_LIMITED;
     if (strcmp(outcome->sqlstate, "55P03") == 0 && splits) {
-        push_flush_split(flush); /* somebody holds one of the partitions for long: not the others */
+        push_flush_split(flush); /* one locked partition must not hold up the others */
         return;
     }
-    /* What is refused with leases may be stored without. */
+    /* A statement that was refused with leases may succeed without them. */
     bool may_pass = pg_outcome_may_pass(outcome) || (leases && outcome->status == PG_REFUSED);
     uint64_t again_ms = now + pg_retry_ms(&flush->tries);
     if (may_pass && again_ms < flush->deadline_ms) {

@@ -1,4 +1,4 @@
-/* The statement that stores the segments of many partitions. */
+/* The statement that stores the segments of many partitions. Private. */
 #ifndef WORKER_PUSH_FLUSH_H
 #define WORKER_PUSH_FLUSH_H
 

@@ -1,17 +1,15 @@
-/* Push fusion: items gather per partition while its previous segment is being committed, and one
- * transaction takes the waiting segments of many partitions (design, section 2). Batch size is
- * emergent: an idle lane flushes at the end of the round in which the first item came. */
+/* Push fusion. Items gather by partition while its previous segment is being committed, and one
+ * transaction takes the waiting segments of many partitions. So batches grow with the load. An idle
+ * lane flushes at the end of the round in which the first item came. */
 #include "worker/append/push_fusion.h"
 
 #include "shm/turn.h"
-#include "worker/append/push_spool.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    CONTESTED_MS = 100,               /* see push_fusion_contested() */
-    GAPS_MS = 1000,                   /* see push_fusion_expects_gaps() */
+    CONTESTED_MS = 100, /* see push_fusion_contested() */
+    GAPS_MS = 1000,     /* see push_fusion_expects_gaps() */
     EXPIRY_CHECK_MS = 250,
     TURN_YIELD_MS = 1, /* for the next worker to take its turn */
 };
@@ -176,7 +174,7 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
     push_partition_ready(fusion, p);
 }
 
-/* Pops read whole segments, however few of the messages they take. */
+/* A large group is split, because a pop reads a whole segment even for one message. */
 void push_fusion_add(struct worker *w, const struct push_group *group)
 {
     struct push_group part = {
@@ -192,7 +190,7 @@ void push_fusion_add(struct worker *w, const struct push_group *group)
     }
 }
 
-/* A partition without waiting segments and flight is forgotten. */
+/* Frees the partition if it has no segment waiting or in flight. */
 static void push_partition_done(struct push_fusion *fusion, struct push_partition *p)
 {
     if (p->in_flight || !TAILQ_EMPTY(&p->waiting))
@@ -268,8 +266,8 @@ bool push_outage(const struct worker *w, uint64_t since_ms)
            loop_now_ms(w->loop) >= since_ms + (uint64_t)w->settings.push_spool_after_ms;
 }
 
-/* What waits for a database that is away goes to the spool, and so does what no connection comes
- * free for until its deadline. None of it was sent. */
+/* Spools the waiting segments during an outage, and those that got no connection before their
+ * deadline. They are certainly not stored. */
 static void push_expire(struct loop_timer *timer)
 {
     struct push_fusion *fusion = TABLE_OWNER(timer, struct push_fusion, expiry_timer);
@@ -282,24 +280,13 @@ static void push_expire(struct loop_timer *timer)
             continue;
         TAILQ_REMOVE(&p->waiting, s, link);
         fusion->waiting_bytes -= s->bytes;
-        push_spool_segment(fusion->w, s, PUSH_FAILED);
+        push_spool_segment(fusion->w, s);
         push_segment_free(s);
         push_partition_done(fusion, p);
         next = TAILQ_FIRST(&fusion->ready);
     }
     if (!TAILQ_EMPTY(&fusion->ready))
         loop_timer_set(fusion->w->loop, timer, now + EXPIRY_CHECK_MS);
-}
-
-void push_segment_fail(struct push_segment *s, enum push_status status, const char *why)
-{
-    for (size_t i = 0; i < s->count; i++) {
-        struct push_call *push = s->items[i]->request;
-        if (push->failure[0] == '\0')
-            (void)snprintf(push->failure, sizeof push->failure, "%s", why);
-        push_item_settle(s->items[i], status);
-    }
-    s->count = 0;
 }
 
 void push_fusion_start(struct worker *w)
@@ -313,58 +300,52 @@ void push_fusion_start(struct worker *w)
     w->push = fusion;
 }
 
-typedef void item_diverter(struct worker *w, struct push_item *item, enum push_status status);
+typedef void segment_diverter(struct worker *w, const struct push_segment *s);
 
-/* Empties the segment. Returns the request of its last item. */
+/* Empties the segment. Returns the request of its last item, which may have ended. */
 static const struct push_call *divert_items(struct worker *w, struct push_segment *s,
-                                               item_diverter *divert, enum push_status status)
+                                            segment_diverter *divert)
 {
-    const struct push_call *last = NULL;
-    for (size_t i = 0; i < s->count; i++) {
-        last = s->items[i]->request;
-        divert(w, s->items[i], status);
-    }
+    const struct push_call *last = s->count > 0 ? s->items[s->count - 1]->request : NULL;
+    divert(w, s);
     s->count = 0;
     return last;
 }
 
-/* A large request continues in the next segments. They go along, or they would overtake. */
-static void divert_segment(struct worker *w, struct push_segment *s, item_diverter *divert,
-                           enum push_status status)
+/* A large request continues in the next segments. Those are diverted too, to keep its order. */
+static void divert_segment(struct worker *w, struct push_segment *s, segment_diverter *divert)
 {
     struct push_segments *waiting = &s->partition->waiting;
-    const struct push_call *last = divert_items(w, s, divert, status);
+    const struct push_call *last = divert_items(w, s, divert);
     struct push_segment *next;
     while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
         TAILQ_REMOVE(waiting, next, link);
         w->push->waiting_bytes -= next->bytes;
-        last = divert_items(w, next, divert, status);
+        last = divert_items(w, next, divert);
         push_segment_free(next);
     }
 }
 
-void push_spool_segment(struct worker *w, struct push_segment *s, enum push_status otherwise)
+static void segment_spool(struct worker *w, const struct push_segment *s)
 {
-    if (s->limited)
-        push_segment_turn_back(w, s);
-    else
-        divert_segment(w, s, push_spool_add, otherwise);
+    for (size_t i = 0; i < s->count; i++)
+        push_spool_add(w, s->items[i]);
 }
 
-static void item_settle(struct worker *, struct push_item *item, enum push_status status)
+static void segment_turn_back(struct worker *, const struct push_segment *s)
 {
-    push_item_settle(item, status);
+    push_items_settle(s->items, s->count, (struct push_verdict){.status = PUSH_PENDING});
 }
 
-void push_segment_turn_back(struct worker *w, struct push_segment *s)
+void push_spool_segment(struct worker *w, struct push_segment *s)
 {
-    divert_segment(w, s, item_settle, PUSH_PENDING);
+    divert_segment(w, s, s->limited ? segment_turn_back : segment_spool);
 }
 
 void push_segment_decline(struct worker *w, struct push_segment *s)
 {
-    push_segment_turn_back(w, s);
+    divert_segment(w, s, segment_turn_back);
     push_segment_landed(w, s);
     push_segment_free(s);
-    loop_task_queue(w->loop, &w->push->fire_task); /* it tells those who wait for the turn */
+    loop_task_queue(w->loop, &w->push->fire_task); /* which wakes the workers that want the turn */
 }

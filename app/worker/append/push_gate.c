@@ -1,5 +1,5 @@
 /* Waiting for the spool's drain, by polling the position that the keeper publishes. */
-#include "worker/append/push_gate.h"
+#include "worker/append/push_prepare.h"
 
 #include "log/spread.h"
 #include "shm/maintenance.h"

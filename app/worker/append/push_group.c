@@ -1,5 +1,5 @@
 /* The items of one request: repeats found, and the rest grouped by partition. */
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 
 /* Finds items that repeat an id of the same partition inside the request: the first wins. */
 struct push_seen {

@@ -1,5 +1,5 @@
 /* Where an item goes, its payload and its transaction id, in whatever format it came. */
-#include "worker/append/push_call.h"
+#include "worker/append/push_item.h"
 
 #include "log/spread.h"
 #include "worker/access/key_guard.h"

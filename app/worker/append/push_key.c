@@ -1,10 +1,9 @@
 /* Claims unique keys before their items are stored. */
-#include "worker/append/push_key.h"
+#include "worker/append/push_prepare.h"
 
 #include "fcgi/request_input.h"
 #include "log/spread.h"
 #include "pg/result.h"
-#include "worker/append/push_call.h"
 #include "worker/append/push_key_abandon.h"
 #include "worker/core/queue_list.h"
 #include "worker/timers/timer_ops.h"
@@ -109,21 +108,18 @@ static bool key_is_misplaced(const struct push_keys *keys, const struct push_ite
            !queue_list_may_have(keys->w->spread_queues, item->queue);
 }
 
-bool push_keys_claim(const struct push_keys *keys)
+enum push_keys_result push_keys_claim(const struct push_keys *keys)
 {
     struct worker *w = keys->w;
     struct arena *arena = request_arena(keys->r);
     size_t count = 0;
     for (const struct push_item *item = keys->items; item < keys->items + keys->count; item++) {
         count += key_applies(item);
-        if (keys->again || !key_is_misplaced(keys, item))
-            continue;
-        request_input_refuse(keys->r, "uniqueKey applies only to a job queue's items without a "
-                                      "partition; elsewhere, transactionId prevents duplicates");
-        return true;
+        if (!keys->again && key_is_misplaced(keys, item))
+            return KEYS_MISPLACED;
     }
     if (count == 0 || keys->spools || !pg_lane_connected(w->push_lane))
-        return false;
+        return KEYS_NONE;
     struct key_claim *claim = arena_alloc(arena, sizeof *claim);
     *claim = (struct key_claim){.keys = *keys, .timer.fire = claim_run, .pause_ms = FIRST_PAUSE_MS};
     claim->items = (struct push_item **)arena_zarray(arena, count, sizeof *claim->items);
@@ -136,7 +132,7 @@ bool push_keys_claim(const struct push_keys *keys)
     pg_call_init(&claim->pg, w->loop, w->transaction_lane,
                  (loop_now_ms(w->loop) + keys->deadline_ms) / 2);
     claim_run(&claim->timer);
-    return true;
+    return KEYS_CLAIMING;
 }
 
 bool push_keys_release(struct push_item *items, size_t count, enum push_status status)

@@ -5,7 +5,7 @@
 #include "pg/retry.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_room.h"
 
 enum {
     CHECK_MAX = 1024,                  /* requests */

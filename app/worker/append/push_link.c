@@ -1,9 +1,8 @@
 /* Reads the sources of links in bounded steps, and copies them into their items. */
-#include "worker/append/push_link.h"
+#include "worker/append/push_prepare.h"
 
 #include "fcgi/request_input.h"
 #include "pg/result.h"
-#include "worker/append/push_call.h"
 #include "worker/core/observe.h"
 #include "worker/core/payload.h"
 

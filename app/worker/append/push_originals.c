@@ -1,6 +1,6 @@
-/* The ids of repeated messages, from the log: each segment that holds some is read once, a few at a
- * time. Originals that still wait are read from their timers. */
-#include "worker/append/push_originals.h"
+/* A duplicate is answered with the id of its original. This reads those ids from the log: each
+ * segment once, and a few in a statement. The id of a delayed original comes from its timer. */
+#include "worker/append/push_steps.h"
 
 #include "base/logger.h"
 #include "pg/result.h"
@@ -17,10 +17,10 @@ struct push_originals {
     struct pg_call pg;
     struct worker *w;
     struct uuid partition_id;
-    size_t count;                   /* of those in the log, once they are read */
-    size_t waiting;                 /* these follow them */
-    size_t from;                    /* those before have been looked for */
-    struct push_original entries[]; /* by offset, once they are read */
+    size_t count;                   /* entries whose original is in the log */
+    size_t waiting;                 /* entries after those, whose original is a timer */
+    size_t from;                    /* the first entry of the next statement */
+    struct push_original entries[]; /* push_originals_read() sorts them by offset */
 };
 
 PG_STATEMENT(originals_statement, "originals",
@@ -39,7 +39,7 @@ static int original_compare(const void *a, const void *b)
     return x->offset < y->offset ? -1 : x->offset > y->offset;
 }
 
-/* Whether a run of offsets begins there, or ends there with step 1. */
+/* Whether entry `i` is the first (step -1) or last (step 1) of a run of consecutive offsets. */
 static bool is_edge(const struct push_originals *o, size_t i, int step)
 {
     size_t next = step > 0 ? i + 1 : i - 1;
@@ -60,7 +60,7 @@ static void originals_build(struct pg_job *job, struct pg_params *params)
     }
 }
 
-/* The entries from `next` on that a segment holds; returns the first one behind it. */
+/* Sets the ids of the entries from `next` on that the segment holds. Returns the next entry. */
 static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, struct slice blob,
                           int64_t created_us)
 {
@@ -73,7 +73,7 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
     }
     for (int64_t offset = base; next < o->count && segment_next(&it, &frame); offset++) {
         while (next < o->count && o->entries[next].offset < offset)
-            next++; /* in no segment any more */
+            next++; /* its segment is gone */
         if (next < o->count && o->entries[next].offset == offset) {
             struct push_item *item = o->entries[next++].item;
             item->message.id = frame.message_id;
@@ -86,7 +86,7 @@ static size_t segment_ids(struct push_originals *o, size_t next, int64_t base, s
 static void originals_settle(struct push_originals *o)
 {
     for (size_t i = 0; i < o->count + o->waiting; i++)
-        push_item_settle(o->entries[i].item, PUSH_DUPLICATE);
+        push_items_settle(&o->entries[i].item, 1, (struct push_verdict){.status = PUSH_DUPLICATE});
     free(o);
 }
 
@@ -154,7 +154,7 @@ void push_originals_add(struct push_originals *o, struct push_item *item, int64_
 void push_originals_read(struct push_originals *o)
 {
     qsort(o->entries, o->count, sizeof o->entries[0], original_compare);
-    /* Contract 1, section 1.2: all zero when the original's segment is gone or unreadable. */
+    /* The id stays zero if the original's segment is gone or unreadable. */
     for (size_t i = 0; i < o->count; i++)
         o->entries[i].item->message.id = (struct uuid){{0}};
     pg_call_init(&o->pg, o->w->loop, o->w->streams_lane, o->entries[0].item->request->deadline_ms);

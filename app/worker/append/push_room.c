@@ -2,7 +2,6 @@
 #include "worker/append/push_room.h"
 
 #include "pg/result.h"
-#include "worker/append/push_condition.h"
 #include "worker/core/queue_list.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
-/* Spooling of pushed items: the records of one round are one write and one fdatasync, done by a
- * thread so that a slow disk never holds up the engine. What comes meanwhile is the next write. */
-#include "worker/append/push_spool.h"
+/* Writes items to the host's spool (log/spool.h). The records of one round share a write and an
+ * fdatasync. A thread does both, so that a slow disk never blocks the event loop. Records that
+ * arrive meanwhile form the next write. */
+#include "worker/append/push_steps.h"
 
 #include "base/logger.h"
 #include "log/spool.h"
@@ -12,24 +13,16 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
-enum {
-    IDLE_CLOSE_S = 1 /* a file that nothing was written to for that long is ended */
-};
-
-struct spool_entry {
-    struct push_item *item;
-    enum push_status otherwise;
-};
+enum { IDLE_CLOSE_S = 1 }; /* a file is closed after so long without a write */
 
 struct spool_batch {
     struct buf records;
-    struct spool_entry *entries;
+    struct push_item **items;
     size_t count, cap;
 };
 
@@ -37,21 +30,21 @@ struct push_spool {
     struct worker *w;
     struct loop_task hand_task;
     struct loop_io done_io;
-    struct spool_batch open; /* gathers */
-    struct spool_batch flying;
+    struct spool_batch open;     /* the next write */
+    struct spool_batch flying;   /* the current write */
     struct spool_batch withheld; /* without records: the items that may not be spooled */
     struct loop_task withhold_task;
     bool busy;     /* the thread has `flying` */
-    int64_t stamp; /* all that was written was durable then */
+    int64_t stamp; /* of the last write; see shm/spool_order.h */
 
     pthread_t thread;
     pthread_mutex_t lock; /* guards what follows */
     pthread_cond_t work;
     bool handed, stopping;
-    bool ok; /* of the write that is done */
+    bool ok; /* the last write has succeeded */
     struct err why;
 
-    struct spool_writer writer; /* the thread's */
+    struct spool_writer writer; /* only the thread uses it */
 };
 
 static void wait_for_work(struct push_spool *spool)
@@ -112,15 +105,12 @@ static void push_spool_settle(struct push_spool *spool, bool ok, const char *why
     atomic_store(&w->slot.counters->spool_broken, ok ? 0 : 1);
     if (!ok)
         logger_error("push", "cannot spool %zu messages: %s", batch->count, why);
-    for (size_t i = 0; i < batch->count; i++) {
-        const struct push_item *item = batch->entries[i].item;
-        struct push_call *push = item->request;
-        if (ok)
-            spool_order_mark(w->shm, item->queue, partition_label(item->partition));
-        if (!ok && push->failure[0] == '\0')
-            (void)snprintf(push->failure, sizeof push->failure, "%.200s", why);
-        push_item_settle(batch->entries[i].item, ok ? PUSH_BUFFERED : batch->entries[i].otherwise);
-    }
+    for (size_t i = 0; ok && i < batch->count; i++)
+        spool_order_mark(w->shm, batch->items[i]->queue,
+                         partition_label(batch->items[i]->partition));
+    push_items_settle(batch->items, batch->count,
+                      ok ? (struct push_verdict){.status = PUSH_BUFFERED}
+                         : (struct push_verdict){.status = PUSH_FAILED, .failure = why});
     spool->stamp = spool_order_stamp(w->shm);
     batch->count = 0;
     buf_free(&batch->records); /* one large push must not keep its memory */
@@ -142,34 +132,27 @@ static void push_spool_done(struct loop_io *io, uint32_t)
         loop_task_queue(spool->w->loop, &spool->hand_task);
 }
 
-static void batch_add(struct spool_batch *batch, struct push_item *item, enum push_status otherwise)
+static void batch_add(struct spool_batch *batch, struct push_item *item)
 {
     if (batch->count == batch->cap) {
         batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;
-        batch->entries = mem_realloc(batch->entries, batch->cap * sizeof *batch->entries);
+        batch->items = mem_realloc(batch->items, batch->cap * sizeof *batch->items);
     }
-    batch->entries[batch->count++] = (struct spool_entry){item, otherwise};
+    batch->items[batch->count++] = item;
 }
 
+/* A call may add items while this runs, so the batch may grow and move. */
 static void push_spool_settle_withheld(struct loop_task *task)
 {
     struct spool_batch *batch = &TABLE_OWNER(task, struct push_spool, withhold_task)->withheld;
-    for (size_t i = 0; i < batch->count; i++)
-        push_item_settle(batch->entries[i].item, batch->entries[i].otherwise);
+    for (size_t i = 0; i < batch->count; i++) {
+        struct push_item *item = batch->items[i];
+        push_items_settle(&item, 1,
+                          (struct push_verdict){.status = PUSH_FAILED,
+                                                .withheld = item->withheld,
+                                                .barred = !item->withheld});
+    }
     batch->count = 0;
-}
-
-void push_spool_withheld(struct push_call *push)
-{
-    push->withholds = false;
-    push->may_decline = false;
-    for (struct push_item *item = push->items; item < push->items + push->count; item++)
-        if (item->withheld) {
-            item->withheld = false;
-            item->status = PUSH_PENDING;
-            push->unsettled++;
-            push_spool_add(push->w, item, PUSH_FAILED);
-        }
 }
 
 /* A job has no order, nor has a message whose queue chooses its partition. In an outage, an item
@@ -204,29 +187,20 @@ static const char *push_spool_bar(const struct push_call *push)
            "it in the spool. Send it again, to any host";
 }
 
-bool push_spool_admits(struct push_call *push)
+bool push_spool_admits(const struct push_call *push)
 {
-    if (!push->knows_bar)
-        push->spool_bar = push_spool_bar(push);
-    push->knows_bar = true;
-    return push->spool_bar == nullptr;
+    if (!push->bar->decided)
+        *push->bar = (struct push_spool_bar){.decided = true, .why = push_spool_bar(push)};
+    return push->bar->why == nullptr;
 }
 
-void push_spool_add(struct worker *w, struct push_item *item, enum push_status otherwise)
+void push_spool_add(struct worker *w, struct push_item *item)
 {
     struct push_spool *spool = w->spool;
-    struct push_call *push = item->request;
-    /* A key that the call has claimed would make its repeat on another host a duplicate. */
-    if (push->may_decline && push->key_claims == 0 && otherwise == PUSH_FAILED &&
-        decline_is_due(w, push->r)) {
-        item->withheld = true;
-        push->withholds = true;
-    } else if (!push_spool_admits(push)) {
-        push->lacks_spool = true;
-        (void)snprintf(push->failure, sizeof push->failure, "%s", push->spool_bar);
-    }
-    if (item->withheld || push->lacks_spool) {
-        batch_add(&spool->withheld, item, otherwise);
+    const struct push_call *push = item->request;
+    item->withheld = push->may_withhold && decline_is_due(w, push->r);
+    if (item->withheld || !push_spool_admits(push)) {
+        batch_add(&spool->withheld, item);
         loop_task_queue(w->loop, &spool->withhold_task);
         return;
     }
@@ -238,15 +212,15 @@ void push_spool_add(struct worker *w, struct push_item *item, enum push_status o
                                   .transaction_id = item->message.transaction_id,
                                   .payload = item->message.payload};
     spool_put(&batch->records, &record);
-    batch_add(batch, item, otherwise);
+    batch_add(batch, item);
     loop_task_queue(w->loop, &spool->hand_task);
 }
 
-void push_spool_pending(struct push_call *push)
+void push_spool_pending(const struct push_call *push)
 {
     for (struct push_item *item = push->items; item < push->items + push->count; item++)
         if (item->leader == NULL && item->status == PUSH_PENDING)
-            push_spool_add(push->w, item, PUSH_FAILED);
+            push_spool_add(push->w, item);
 }
 
 bool push_spool_is_drained(const struct worker *w)
@@ -309,9 +283,9 @@ void push_spool_stop(struct worker *w)
     loop_task_cancel(w->loop, &spool->withhold_task);
     buf_free(&spool->open.records);
     buf_free(&spool->flying.records);
-    free(spool->open.entries);
-    free(spool->flying.entries);
-    free(spool->withheld.entries);
+    free(spool->open.items);
+    free(spool->flying.items);
+    free(spool->withheld.items);
     free(spool);
     w->spool = NULL;
 }

@@ -1,7 +1,6 @@
 /* Counts what this worker has spooled for each limited queue. */
-#include "worker/append/push_spool_limit.h"
+#include "worker/append/push_steps.h"
 
-#include "worker/append/push_spool.h"
 #include "worker/core/queue_list.h"
 
 struct spooled_queue {

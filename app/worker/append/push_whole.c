@@ -1,18 +1,15 @@
-/* One transaction for the whole pushes of a batch, and their way into the spool. */
-#include "worker/append/push_whole.h"
+/* Pushes that must be stored or refused whole: those with a condition, and those to a queue with
+ * maxSize that have several segments or that the fusion has turned back. A batch of them shares one
+ * transaction. */
+#include "worker/append/push_steps.h"
 
 #include "base/logger.h"
 #include "pg/result.h"
-#include "worker/append/push_conflict_check.h"
+#include "worker/append/push_condition.h"
 #include "worker/append/push_dispatch.h"
 #include "worker/append/push_fusion.h"
 #include "worker/append/push_limit.h"
-#include "worker/append/push_originals.h"
-#include "worker/append/push_spool.h"
-#include "worker/append/push_spool_limit.h"
 #include "worker/wait/wake.h"
-
-#include <stdio.h>
 
 PG_STATEMENT(whole_statement, "push_limited",
              "select " STORE_COLUMNS " from queen.log_push_limited_v1(" STORE_TELL_ARGS ","
@@ -26,7 +23,7 @@ PG_STATEMENT(whole_statement, "push_limited",
 struct whole_member {
     struct push_limit limit;
     struct pg_call call; /* never runs */
-    struct push_call *push;
+    const struct push_call *push;
     struct push_conflict_check check;
 };
 
@@ -68,23 +65,21 @@ static size_t member_regroup(struct whole_member *m)
 }
 
 /* Settles its pending items. The request may be gone afterwards. */
-static void member_settle(struct whole_member *m, enum push_status status, const char *why)
+static void member_settle(struct whole_member *m, struct push_verdict verdict)
 {
     const struct push_group *groups = m->limit.demand.groups;
-    if (why != NULL && m->push->failure[0] == '\0')
-        (void)snprintf(m->push->failure, sizeof m->push->failure, "%.255s", why);
     for (size_t g = m->limit.demand.group_count; g-- > 0;)
-        for (size_t i = groups[g].count; i-- > 0;)
-            push_item_settle(groups[g].items[i], status);
+        push_items_settle(groups[g].items, groups[g].count, verdict);
 }
 
 static void member_refuse(struct whole_member *m, const struct push_refusal *refusal)
 {
     struct err text;
-    m->push->refusal = *refusal;
-    m->push->refusal.queue = arena_copy(request_arena(m->push->r), refusal->queue);
+    struct push_refusal kept = *refusal;
+    kept.queue = arena_copy(request_arena(m->push->r), refusal->queue);
     push_refusal_text(refusal, &text);
-    member_settle(m, PUSH_FAILED, text.text);
+    member_settle(
+        m, (struct push_verdict){.status = PUSH_FAILED, .failure = text.text, .refusal = &kept});
 }
 
 static void member_spool(struct whole_member *m)
@@ -111,7 +106,7 @@ static void whole_refuse(struct push_limit *limit, const struct push_refusal *re
 static void whole_settle(struct batch *batch, enum push_status status, const char *why)
 {
     for (size_t i = 0; i < batch->count; i++)
-        member_settle(member_at(batch, i), status, why);
+        member_settle(member_at(batch, i), (struct push_verdict){.status = status, .failure = why});
     batch_end(batch, BATCH_DONE, NULL);
 }
 
@@ -245,7 +240,8 @@ static void member_checked(struct push_conflict_check *check, enum push_conflict
         const struct push_group *groups = m->limit.demand.groups;
         for (size_t g = m->limit.demand.group_count; g-- > 0;)
             for (size_t i = groups[g].count; i-- > 0;)
-                push_item_settle(groups[g].items[i], groups[g].items[i]->status);
+                push_items_settle(&groups[g].items[i], 1,
+                                  (struct push_verdict){.status = groups[g].items[i]->status});
     }
 }
 
@@ -345,14 +341,14 @@ void push_whole_start(struct worker *w)
 
 /* Whether an id that two requests push is a duplicate depends on the queue's window, which only SQL
  * knows. So the ids are the marks, and such requests share no statement. */
-void push_whole_add(struct push_call *push)
+size_t push_whole_add(const struct push_call *push)
 {
     struct worker *w = push->w;
     struct arena *arena = request_arena(push->r);
     struct whole_member *m = arena_zarray(arena, 1, sizeof *m);
     m->push = push;
     m->limit.r = push->r;
-    push->unsettled = member_regroup(m);
+    size_t pending = member_regroup(m);
     pg_call_init(&m->call, w->loop, w->push_lane, push->deadline_ms);
     const struct push_demand *demand = &m->limit.demand;
     uint64_t *marks = arena_zarray(arena, push->count + demand->group_count, sizeof *marks);
@@ -365,4 +361,5 @@ void push_whole_add(struct push_call *push)
                                             .bytes = request_reserved(push->r),
                                             .held = push->spools};
     push_limit_enter(w->push_limiter, &m->limit);
+    return pending;
 }

@@ -12,7 +12,7 @@
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
 #include "worker/admission/admission.h"
-#include "worker/append/push_gate.h"
+#include "worker/append/push_prepare.h"
 #include "worker/call/report.h"
 #include "worker/control/erase_plan.h"
 #include "worker/control/removal.h"

@@ -4,7 +4,7 @@
 
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 #include "worker/messages/dlq.h"
 
 PG_STATEMENT(letters_statement, "job_letters",

@@ -10,7 +10,7 @@
 #include "wire/uri.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 #include "worker/wait/wake.h"
 
 enum { BULK_DEFAULT_LIMIT = 500, BULK_MAX_LIMIT = 1000 };

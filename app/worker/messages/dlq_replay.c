@@ -14,7 +14,7 @@
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
 #include "worker/access/key_guard.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 #include "worker/call/admin.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"

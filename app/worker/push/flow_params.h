@@ -4,7 +4,7 @@
 
 #include "fcgi/request.h"
 #include "wire/json.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 
 /* item: with its partition and its uniqueKey. *json becomes the flow as SQL takes it and the answer
  * echoes it, in the request's arena. Returns 0, or the HTTP status of the refusal. */

@@ -1,4 +1,4 @@
-/* The push route. README.md shows the steps of a push. */
+/* The push route. README.md lists its files. */
 #ifndef WORKER_PUSH_H
 #define WORKER_PUSH_H
 

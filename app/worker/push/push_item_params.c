@@ -1,11 +1,10 @@
-/* Reading an item that a request wants stored. For the push
- * route, transactions and stream sinks. */
+/* Reads one JSON item of a push, a transaction or a stream sink. */
 #include "worker/push/push_params.h"
 
 #include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
-#include "worker/append/push_link.h"
+#include "worker/append/push_prepare.h"
 #include "worker/core/payload.h"
 #include "worker/push/flow_params.h"
 #include "worker/push/push_render.h"

@@ -3,7 +3,7 @@
 
 #include "log/partition_number.h"
 #include "wire/json_field.h"
-#include "worker/append/push_link.h"
+#include "worker/append/push_prepare.h"
 
 static int link_parse_place(struct request *r, struct json_value id, struct json_value queue,
                             struct json_value partition, struct push_link *link, struct err *err)

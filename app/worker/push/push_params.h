@@ -5,7 +5,7 @@
 
 #include "wire/binary_body.h"
 #include "wire/json.h"
-#include "worker/append/push_call.h"
+#include "worker/append/push_item.h"
 
 /* Where an item was sent. Outside the push route, `data` stands in for a payload and a missing one
  * is {}. */

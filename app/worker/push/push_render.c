@@ -1,12 +1,13 @@
 /* Writes the outcome of a push as an HTTP answer. */
 #include "worker/push/push_render.h"
 
+#include "fcgi/request_input.h"
 #include "wire/json_write.h"
 #include "worker/access/key_guard.h"
 #include "worker/access/size_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
-#include "worker/append/push_condition.h"
+#include "worker/append/push_prepare.h"
 #include "worker/core/decline.h"
 #include "worker/core/observe.h"
 #include "worker/core/refusal.h"
@@ -220,6 +221,9 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
         break;
     case PUSH_CALL_MISPLACED:
         push_answer_misplaced(push);
+        break;
+    case PUSH_CALL_KEY_MISPLACED:
+        request_input_refuse(push->r, KEYS_MISPLACED_TEXT);
         break;
     case PUSH_CALL_STORAGE_FULL:
         storage_answer_full(push->r);

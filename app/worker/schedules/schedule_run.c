@@ -10,7 +10,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/key_guard.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 #include "worker/schedules/schedule_condition.h"

@@ -2,7 +2,7 @@
 #ifndef WORKER_SQS_SEND_H
 #define WORKER_SQS_SEND_H
 
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 #include "worker/sqs/batch.h"
 #include "worker/sqs/message.h"
 

@@ -4,7 +4,6 @@
 
 #include "log/spread.h"
 #include "wire/json_field.h"
-#include "worker/append/push_call.h"
 #include "worker/sqs/digest.h"
 #include "worker/sqs/queue.h"
 #include "worker/sqs/text.h"

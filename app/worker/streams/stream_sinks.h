@@ -3,7 +3,7 @@
 #define WORKER_STREAM_SINKS_H
 
 #include "wire/json.h"
-#include "worker/append/push_link.h"
+#include "worker/append/push_prepare.h"
 
 struct stream_sinks {
     size_t count;

@@ -17,11 +17,11 @@
  *   NEW            The body is parsed. A bad one, an ack that cannot be right or a full disk ends
  *                  the transaction here, and an empty one succeeds.
  *   JUDGING        The partition ids of its acks and links are checked against grants (id_guard.h).
- *   READING_LINKS  SQL reads the messages that its links copy (push_link.h).
+ *   READING_LINKS  SQL reads the messages that its links copy (push_prepare.h).
  *   AT_GATE        It waits until the spooled messages of its partitions are in the log, and the
- *                  worker knows which queues are encrypted or spread (push_gate.h). A transaction
+ *                  worker knows which queues are encrypted or spread (push_prepare.h). A transaction
  *                  is never spooled itself.
- *   CLAIMING_KEYS  SQL claims the unique keys of its pushes (push_key.h).
+ *   CLAIMING_KEYS  SQL claims the unique keys of its pushes (push_prepare.h).
  *   QUEUED         It is in a batcher. With a queue that has maxSize, that is the limiter's, which
  *                  refuses it if the queue has no room (push_limit.h). It stays QUEUED while a
  *                  merged transaction runs for it.
@@ -69,8 +69,7 @@
 #include "worker/access/id_guard.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
-#include "worker/append/push_delay.h"
-#include "worker/append/push_key.h"
+#include "worker/append/push_prepare.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/push_params.h"
 #include "worker/push/push_render.h"
@@ -244,7 +243,10 @@ static void claim_keys(struct transaction *t)
                                    .done = on_keys_claimed,
                                    .owner = t};
     t->state = TXN_CLAIMING_KEYS;
-    if (keys.count == 0 || !push_keys_claim(&keys))
+    enum push_keys_result result = keys.count == 0 ? KEYS_NONE : push_keys_claim(&keys);
+    if (result == KEYS_MISPLACED)
+        request_input_refuse(t->r, KEYS_MISPLACED_TEXT);
+    else if (result == KEYS_NONE)
         resume(t);
 }
 

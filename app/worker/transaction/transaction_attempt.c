@@ -2,8 +2,7 @@
 #include "worker/transaction/transaction_attempt.h"
 
 #include "worker/ack/ack_offsets.h"
-#include "worker/append/push_delay.h"
-#include "worker/append/push_key.h"
+#include "worker/append/push_prepare.h"
 
 enum { TXN_LEASES_TRIED = 8 }; /* in the registry, for a cursor whose acks carry none */
 

@@ -1,7 +1,7 @@
 /* A transaction as one statement: the parameters of log_transaction_call_v3. */
 #include "shm/lease_index.h"
 #include "worker/ack/ack_hash_params.h"
-#include "worker/append/push_key.h"
+#include "worker/append/push_prepare.h"
 #include "worker/transaction/transaction_build.h"
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */

@@ -7,7 +7,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
-#include "worker/append/push_delay.h"
+#include "worker/append/push_prepare.h"
 #include "worker/core/group_activity.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/push/flow_params.h"

@@ -3,7 +3,6 @@
 
 #include "worker/ack/ack_offsets.h"
 #include "worker/ack/ack_tokens.h"
-#include "worker/append/push_call.h"
 
 #include <stdio.h>
 

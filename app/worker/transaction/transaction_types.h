@@ -4,9 +4,9 @@
 
 #include "shm/registry.h"
 #include "worker/ack/ack.h"
-#include "worker/append/push_conflict_check.h"
+#include "worker/append/push_condition.h"
 #include "worker/append/push_limit.h"
-#include "worker/append/push_link.h"
+#include "worker/append/push_prepare.h"
 #include "worker/kv/kv_ops.h"
 #include "worker/timers/timer_ops.h"
 

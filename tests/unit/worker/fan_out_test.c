@@ -1,7 +1,7 @@
 /* One event for many partitions, under one transaction id: looking for repeats stays linear.
  * objects: worker/append/push_group keeper/spool_batch */
 #include "keeper/spool_batch.h"
-#include "worker/append/push_types.h"
+#include "worker/append/push_item.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,12 @@
-/* The items and groups that all steps of a push share. README.md shows the steps. */
-#ifndef WORKER_PUSH_TYPES_H
-#define WORKER_PUSH_TYPES_H
+/* An item is one message that a request wants stored. This header makes items, groups them by
+ * partition and turns the groups into segments for store/store.h. */
+#ifndef WORKER_PUSH_ITEM_H
+#define WORKER_PUSH_ITEM_H
 
+#include "log/attributes.h"
 #include "store/store.h"
-#include "worker/append/push_gate.h"
-#include "worker/append/push_room.h"
 #include "worker/core/queue_list.h"
+#include "worker/core/worker.h"
 
 enum push_status {
     PUSH_PENDING,
@@ -13,15 +14,18 @@ enum push_status {
     PUSH_QUEUED,    /* committed */
     PUSH_DUPLICATE, /* message.id is the original's; all zero when its segment is gone */
     PUSH_BUFFERED,  /* durable in the spool */
-    PUSH_FAILED,    /* stored nowhere; request->failure says why, unless it has a timer */
+    PUSH_FAILED,    /* stored nowhere; the call's failure says why, or else PUSH_KEY_TAKEN */
     PUSH_UNKNOWN,   /* the deadline passed before it could be settled whether it is stored */
 };
+
+#define PUSH_KEY_TAKEN                                                                             \
+    "transactionId is the key of a waiting timer for another partition or message"
 
 struct push_call;
 struct push_link;
 struct timer_op;
 
-/* The uniqueKey of an item (push_key.h). */
+/* The uniqueKey of an item (push_prepare.h). */
 struct push_key {
     struct slice text;
     /* The job that makes the item a duplicate, or NULL: another item, or a stand-in for a stored
@@ -49,14 +53,14 @@ struct push_stamp {
 
 /* One item of a request. In the request's arena; slices point into its body. */
 struct push_item {
-    struct push_call *request; /* NULL in a transaction or stream cycle */
+    const struct push_call *request; /* NULL in a transaction or stream cycle */
     struct slice queue, partition;
     struct store_message message; /* its id is minted; its payload is from payload_seal() */
     enum push_status status;
     struct push_condition stated;    /* as the request has it */
     struct push_condition condition; /* that one, or what an earlier item's implies */
     bool spread;                     /* its queue has chosen its partition */
-    bool withheld;                   /* failed for now: kept out of the spool (push_spool.h) */
+    bool withheld;                   /* failed for now: kept out of the spool */
     bool logged;                     /* it, or its original, is in the log */
     int64_t offset;                  /* where that message is */
     struct push_stamp stamp;         /* of that message, with a condition; created_us 0 = unknown */
@@ -66,6 +70,57 @@ struct push_item {
     struct timer_op *timer;   /* NULL unless it has a delay */
     struct push_key *key;     /* NULL unless it has a uniqueKey */
 };
+
+/* Making an item. After a fault, err names the field and its limit, but not the item. */
+enum push_fault {
+    PUSH_VALID,
+    PUSH_INVALID,
+    PUSH_FORBIDDEN, /* the caller's token does not cover the queue */
+    PUSH_TOO_LARGE,
+};
+
+/* The fault for a result of name_check() or scope_queue(). */
+static inline enum push_fault push_name_fault(int checked)
+{
+    if (checked == 0)
+        return PUSH_VALID;
+    if (checked == NAME_FORBIDDEN)
+        return PUSH_FORBIDDEN;
+    return checked == NAME_TOO_LONG ? PUSH_TOO_LARGE : PUSH_INVALID;
+}
+
+/* Checks the item's queue and partition, and replaces the queue by its stored name. The partition
+ * of a message that names none is "Default". */
+[[nodiscard]] enum push_fault push_item_address(struct request *r, struct push_item *item,
+                                                struct err *err);
+
+/* Checks and hashes the transaction id. An empty one becomes the text of the message id, which is
+ * normally uuid_v7_ordered(). */
+[[nodiscard]] enum push_fault push_item_identify(struct arena *arena, struct push_item *item,
+                                                 struct err *err);
+
+/* Seals the payload, which must be valid JSON, and does push_item_identify(). The attributes are
+ * from payload_read_attributes(), which adds the producer. */
+[[nodiscard]] enum push_fault push_item_fill(struct worker *w, struct request *r,
+                                             struct slice payload,
+                                             const struct attributes *attributes,
+                                             struct push_item *item, struct err *err);
+
+/* Gives a job a uniqueKey, which must not be empty. */
+void push_item_set_key(struct arena *arena, struct slice key, struct push_item *item);
+
+/* Without a positive time, the item is not delayed. */
+struct push_delay {
+    double seconds;
+    int64_t deliver_us;   /* since 1970; not together with seconds */
+    size_t payload_bytes; /* before sealing */
+    struct slice flow;    /* from flow_parse(); with one, the item is a timer even without a time */
+};
+
+/* Delays a filled item. */
+[[nodiscard]] enum push_fault push_item_delay(const struct worker *w, struct arena *arena,
+                                              struct push_delay delay, struct push_item *item,
+                                              struct err *err);
 
 /* Records where the item, or its original, is. That may be STORE_OFFSET_WAITING. */
 static inline void push_item_locate(struct push_item *item, int64_t offset)
@@ -87,7 +142,7 @@ static inline const struct push_item *push_item_original(const struct push_item 
     return item->leader != NULL ? item->leader : item;
 }
 
-/* Bounds the memory of one request: 500 bytes an item with what grew before it. */
+/* Bounds the memory of one request. An item costs about 500 bytes, with the arrays it outgrew. */
 enum { PUSH_MAX_ITEMS = 100000 };
 
 /* Gives the pending and delayed items for Default their partitions, if their queue has the option
@@ -96,11 +151,11 @@ enum { PUSH_MAX_ITEMS = 100000 };
 void push_items_spread(const struct worker *w, struct request *r, struct push_item *items,
                        size_t count);
 
-/* The first item that key_guard_objects() to, or NULL. */
+/* The first item whose queue is encrypted while this host has no key, or NULL. */
 const struct push_item *push_items_keyless(const struct worker *w, const struct request *r,
                                            const struct push_item *items, size_t count);
 
-/* The first item that size_guard_allows() does not, or NULL. */
+/* The first item that is larger than its queue's retentionBytes, or NULL. */
 const struct push_item *push_items_oversized(const struct worker *w, const struct push_item *items,
                                              size_t count);
 
@@ -141,7 +196,7 @@ static inline struct push_item *push_segment_item(const struct store_segment *se
     return i < segment->count ? ((struct push_item *const *)segment->list)[i] : NULL;
 }
 
-/* The worker's means of appending to the log. */
+/* The worker's handle for store/store.h. */
 static inline struct store push_store(struct worker *w)
 {
     return (struct store){.index = w->settings.dedup_cache ? w->shm : NULL,
@@ -159,12 +214,5 @@ const struct store_message *push_items_message(const void *items, size_t i);
 /* A segment for each group, in the arena. They borrow the groups' items. */
 struct store_segment *push_groups_segments(struct arena *arena, const struct push_group *groups,
                                            size_t count);
-
-/* A segment this big takes no further items. */
-enum { SEGMENT_FUSE_BYTES = 1024 * 1024 };
-
-/* Hands a group to the fusion: it becomes (part of) a segment of the partition's next flush, or,
- * when it is large, several that are stored one after the other. */
-void push_fusion_add(struct worker *w, const struct push_group *group);
 
 #endif
