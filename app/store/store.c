@@ -41,10 +41,10 @@ static void message_append(struct segment_packer *packer, const struct store_mes
     segment_append(packer, &frame);
 }
 
-size_t store_message_measure(struct segment_packer *packer, const struct store_message *m)
+struct slice store_message_pack(struct segment_packer *packer, const struct store_message *m)
 {
     message_append(packer, m);
-    return segment_finish(packer).n;
+    return segment_finish(packer);
 }
 
 /* Valid until the next call. */

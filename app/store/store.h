@@ -53,8 +53,8 @@ static inline size_t store_message_bytes(const struct store_message *m)
     return sizeof(uint32_t) + FRAME_MIN_BODY + m->transaction_id.n + m->payload.n;
 }
 
-/* Bytes of the message as a segment of its own. It compresses the message. */
-size_t store_message_measure(struct segment_packer *packer, const struct store_message *m);
+/* The message as a segment of its own. Valid until the packer's next use. */
+struct slice store_message_pack(struct segment_packer *packer, const struct store_message *m);
 
 /* Parameters. Each of the three sets begins with the one before it. A statement binds one set
  * first and its own parameters after it. Its _ARGS name the arguments of the SQL function. */

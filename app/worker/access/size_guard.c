@@ -14,7 +14,7 @@ bool size_guard_allows(const struct worker *w, struct slice queue,
     int64_t limit = queue_list_byte_limit(w->byte_limited_queues, queue);
     if (limit == 0 || segment_bytes_bound(store_message_bytes(message)) <= (uint64_t)limit)
         return true;
-    size_t bytes = store_message_measure(w->packer, message);
+    size_t bytes = store_message_pack(w->packer, message).n;
     return bytes <= (uint64_t)limit ||
            err_set(err,
                    "a message takes %zu bytes after compression, but retentionBytes is %" PRId64

@@ -4,6 +4,7 @@
 #include "auth/roles.h"
 #include "base/clock.h"
 #include "shm/fifo.h"
+#include "store/store.h"
 #include "wire/base64.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
@@ -385,10 +386,9 @@ static void timer_bind_blobs(struct worker *w, const struct timer_ops *ops,
             pg_array_null(params);
             continue;
         }
-        struct frame frame = {
-            .message_id = op->message_id, .transaction_id = op->txn, .payload = op->payload};
-        segment_append(w->packer, &frame);
-        pg_array_bytes(params, segment_finish(w->packer));
+        struct store_message message = {
+            .transaction_id = op->txn, .payload = op->payload, .id = op->message_id};
+        pg_array_bytes(params, store_message_pack(w->packer, &message));
     }
     pg_array_end(params);
 }
