@@ -1,5 +1,5 @@
 /* Chooses the gathered segments that go into the next flush. */
-#include "worker/append/push_dispatch.h"
+#include "worker/append/push_steps.h"
 
 #include "shm/turn.h"
 #include "worker/append/push_flush.h"

@@ -4,7 +4,7 @@
 #include "fcgi/request_input.h"
 #include "log/spread.h"
 #include "pg/result.h"
-#include "worker/append/push_key_abandon.h"
+#include "worker/append/push_steps.h"
 #include "worker/core/queue_list.h"
 #include "worker/timers/timer_ops.h"
 

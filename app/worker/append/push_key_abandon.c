@@ -1,5 +1,5 @@
 /* The statement that gives up claims. It outlives its request, so the answer does not wait. */
-#include "worker/append/push_key_abandon.h"
+#include "worker/append/push_steps.h"
 
 #include "base/named_timer.h"
 #include "log/spread.h"

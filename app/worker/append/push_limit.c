@@ -2,10 +2,10 @@
 #include "worker/append/push_limit.h"
 
 #include "base/logger.h"
+#include "pg/result.h"
 #include "pg/retry.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
-#include "worker/append/push_room.h"
 
 enum {
     CHECK_MAX = 1024,                  /* requests */
@@ -17,6 +17,13 @@ enum {
     FULL_KEEP = 32,                    /* requests that a full queue keeps at most */
     LAST_TRY_MS = 250, /* before the deadline: the outcome of a later try might stay unknown */
 };
+
+/* Lists the requests that do not fit now, in ascending order. It takes no lock. */
+PG_STATEMENT(look_statement, "room_look",
+             "select request, refused, queue, max_size, pending, pushed"
+             " from queen.queue_room_look_v1($1, $2, $3, p_acked_by => $4, p_acked => $5)",
+             PUSH_ROOM_TYPES, PG_UUID_ARRAY);
+enum { LOOK_REQUEST, LOOK_REFUSED, LOOK_QUEUE, LOOK_MAX_SIZE, LOOK_PENDING, LOOK_PUSHED };
 
 struct push_limiter {
     struct worker *w;
@@ -64,7 +71,12 @@ static void check_build(struct pg_job *job, struct pg_params *params)
     const struct push_demand *demands[CHECK_MAX];
     for (size_t i = 0; i < limiter->checked_count; i++)
         demands[i] = &limiter->checked[i]->demand;
-    push_room_look_bind(demands, limiter->checked_count, params);
+    push_room_bind(demands, limiter->checked_count, params);
+    pg_array_begin(params, PG_UUID);
+    for (size_t n = 0; n < limiter->checked_count; n++)
+        for (size_t i = 0; i < demands[n]->acked_count; i++)
+            pg_array_uuid(params, &demands[n]->acked[i]);
+    pg_array_end(params);
 }
 
 /* Refuses what does not fit. What fits only without earlier requests is checked again after those,
@@ -76,8 +88,15 @@ static void check_verdicts(struct push_limiter *limiter, const PGresult *r)
     bool none_fits = (size_t)PQntuples(r) == limiter->checked_count;
     struct kept kept = {0};
     for (int row = 0; row < PQntuples(r); row++) {
-        struct push_refusal refusal;
-        size_t i = push_room_look_read(r, row, &refusal);
+        struct push_refusal refusal = {
+            .why = PUSH_NO_ROOM,
+            .queue = pg_get_bytes(r, row, LOOK_QUEUE),
+            .max_size = pg_get_int8(r, row, LOOK_MAX_SIZE),
+            .pending = pg_get_int8(r, row, LOOK_PENDING),
+            .pushed = pg_get_int8(r, row, LOOK_PUSHED),
+            .behind = !pg_get_bool(r, row, LOOK_REFUSED),
+        };
+        size_t i = (size_t)pg_get_int4(r, row, LOOK_REQUEST);
         if (i >= limiter->checked_count || limiter->checked[i] == NULL)
             die("queue_room_look_v1 names request %zu of %zu", i, limiter->checked_count);
         struct push_limit *limit = limiter->checked[i];
@@ -140,7 +159,7 @@ static void check_start(struct push_limiter *limiter)
             check_add(limiter, list);
     if (limiter->checked_count == 0)
         return;
-    limiter->check = (struct pg_job){.statement = &push_room_look,
+    limiter->check = (struct pg_job){.statement = &look_statement,
                                      .build = check_build,
                                      .done = check_done,
                                      .deadline_ms = UINT64_MAX,

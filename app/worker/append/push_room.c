@@ -1,18 +1,9 @@
-/* The parameters and results of maxSize. When they are used is in push_limit.c. */
-#include "worker/append/push_room.h"
+/* The SQL parameters of maxSize, and the texts of refusals. */
+#include "worker/append/push_limit.h"
 
-#include "pg/result.h"
 #include "worker/core/queue_list.h"
 
 #include <inttypes.h>
-
-const struct pg_statement push_room_look = {
-    .name = "room_look",
-    .sql = "select request, refused, queue, max_size, pending, pushed"
-           " from queen.queue_room_look_v1($1, $2, $3, p_acked_by => $4, p_acked => $5)",
-    .param_count = 5,
-    .types = {PUSH_ROOM_TYPES, PG_UUID_ARRAY}};
-enum { LOOK_REQUEST, LOOK_REFUSED, LOOK_QUEUE, LOOK_MAX_SIZE, LOOK_PENDING, LOOK_PUSHED };
 
 const struct slice *push_room_limited(const struct worker *w, const struct push_demand *demand)
 {
@@ -39,26 +30,6 @@ void push_room_bind(const struct push_demand *const *demands, size_t count,
     DEMANDS_ARRAY(PG_INT4, group_count, (int32_t)demands[n]->groups[i].count);
     DEMANDS_ARRAY(PG_INT4, group_count, (int32_t)n);
     DEMANDS_ARRAY(PG_INT4, acked_count, (int32_t)n);
-}
-
-void push_room_look_bind(const struct push_demand *const *demands, size_t count,
-                         struct pg_params *params)
-{
-    push_room_bind(demands, count, params);
-    DEMANDS_ARRAY(PG_UUID, acked_count, &demands[n]->acked[i]);
-}
-
-size_t push_room_look_read(const PGresult *r, int row, struct push_refusal *refusal)
-{
-    *refusal = (struct push_refusal){
-        .why = PUSH_NO_ROOM,
-        .queue = pg_get_bytes(r, row, LOOK_QUEUE),
-        .max_size = pg_get_int8(r, row, LOOK_MAX_SIZE),
-        .pending = pg_get_int8(r, row, LOOK_PENDING),
-        .pushed = pg_get_int8(r, row, LOOK_PUSHED),
-        .behind = !pg_get_bool(r, row, LOOK_REFUSED),
-    };
-    return (size_t)pg_get_int4(r, row, LOOK_REQUEST);
 }
 
 void push_refusal_text(const struct push_refusal *refusal, struct err *text)

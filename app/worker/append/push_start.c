@@ -1,5 +1,4 @@
 /* Starts the parts of the library that all calls of a worker share. */
-#include "worker/append/push_dispatch.h"
 #include "worker/append/push_steps.h"
 
 bool push_start(struct worker *w, struct err *err)

@@ -1,4 +1,4 @@
-/* The steps that only push_call.c runs, and how they report to it. Private.
+/* The steps of a call, and how they report to push_call.c. Private.
  *
  * A step reads its call and fills in its items. It cannot change or end the call. */
 #ifndef WORKER_PUSH_STEPS_H
@@ -46,6 +46,12 @@ bool push_task_is_in_doubt(const struct push_call *push);
  * within. */
 void push_task_check(const struct push_call *push, push_task_done *done);
 
+/* push_key_abandon.c */
+
+/* When the request is answered, gives up the claims whose jobs it has not stored. If that fails,
+ * the next push of such a key only has to wait. */
+void push_keys_watch(const struct push_keys *keys);
+
 /* push_delay.c */
 
 struct push_delays_result {
@@ -63,13 +69,19 @@ const struct pg_outcome *push_delays_check_flows(const struct push_call *push);
 /* Stores the timers from push_delays_collect(). Calls done() once, possibly from within. */
 void push_delays_store(const struct push_call *push, struct timer_ops ops, push_delays_done *done);
 
-/* push_fusion.c */
+/* push_fusion.c and push_dispatch.c */
 
 enum { SEGMENT_FUSE_BYTES = 1024 * 1024 }; /* a segment this big takes no further items */
 
 /* Adds the group to a segment of its partition, and later settles its items. A large group becomes
  * several segments, which are stored one after the other. */
 void push_fusion_add(struct worker *w, const struct push_group *group);
+
+/* Makes w->push. */
+void push_dispatch_start(struct worker *w);
+
+/* Sends the oldest ready segments now, if a statement may start. */
+void push_dispatch(struct worker *w);
 
 /* push_whole.c */
 

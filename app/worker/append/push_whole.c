@@ -6,7 +6,6 @@
 #include "base/logger.h"
 #include "pg/result.h"
 #include "worker/append/push_condition.h"
-#include "worker/append/push_dispatch.h"
 #include "worker/append/push_fusion.h"
 #include "worker/append/push_limit.h"
 #include "worker/wait/wake.h"
