@@ -276,6 +276,7 @@ static void push_expire(struct loop_timer *timer)
     for (p = TAILQ_FIRST(&fusion->ready); p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
         struct push_segment *s = TAILQ_FIRST(&p->waiting);
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): TAILQ_REMOVE unlinks through tqe_prev */
         if (s->deadline_ms > now && !push_outage(fusion->w, s->since_ms))
             continue;
         TAILQ_REMOVE(&p->waiting, s, link);
@@ -318,6 +319,7 @@ static void divert_segment(struct worker *w, struct push_segment *s, segment_div
     struct push_segments *waiting = &s->partition->waiting;
     const struct push_call *last = divert_items(w, s, divert);
     struct push_segment *next;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): TAILQ_REMOVE unlinks through tqe_prev */
     while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
         TAILQ_REMOVE(waiting, next, link);
         w->push->waiting_bytes -= next->bytes;

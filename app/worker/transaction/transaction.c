@@ -17,11 +17,11 @@
  *   NEW            The body is parsed. A bad one, an ack that cannot be right or a full disk ends
  *                  the transaction here, and an empty one succeeds.
  *   JUDGING        The partition ids of its acks and links are checked against grants (id_guard.h).
- *   READING_LINKS  SQL reads the messages that its links copy (push_prepare.h).
+ *   READING_LINKS  SQL reads the messages that its links copy (push_link.c).
  *   AT_GATE        It waits until the spooled messages of its partitions are in the log, and the
- *                  worker knows which queues are encrypted or spread (push_prepare.h). A transaction
+ *                  worker knows which queues are encrypted or spread (push_gate.c). A transaction
  *                  is never spooled itself.
- *   CLAIMING_KEYS  SQL claims the unique keys of its pushes (push_prepare.h).
+ *   CLAIMING_KEYS  SQL claims the unique keys of its pushes (push_key.c).
  *   QUEUED         It is in a batcher. With a queue that has maxSize, that is the limiter's, which
  *                  refuses it if the queue has no room (push_limit.h). It stays QUEUED while a
  *                  merged transaction runs for it.
