@@ -307,7 +307,7 @@ typedef void segment_diverter(struct worker *w, const struct push_segment *s);
 static const struct push_call *divert_items(struct worker *w, struct push_segment *s,
                                             segment_diverter *divert)
 {
-    const struct push_call *last = s->count > 0 ? s->items[s->count - 1]->request : NULL;
+    const struct push_call *last = s->items[s->count - 1]->request;
     divert(w, s);
     s->count = 0;
     return last;
