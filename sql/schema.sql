@@ -1737,21 +1737,8 @@ create type queen.timers_part as (
     members int[]  -- which of the merged transactions has sent each timer, and then each ack; NULL = not merged
 );
 
--- A transaction's segments, as of log_push_multi_v1: each (queue, partition) once, and then the probes for delayed items.
+-- The conditions of a transaction's segments, and its unique keys.
 create type queen.pushes_part as (
-    queues text[],
-    partitions text[],
-    counts int[],
-    hashes bytea[],
-    verified_ids uuid[],        -- this and the next eight: the vouch and its suspects
-    verified_from bigint[],
-    verified bigint[],
-    verified_at timestamptz[],
-    unverified_at timestamptz[],
-    suspect_segments int[],
-    suspect_items int[],
-    suspect_counts int[],
-    suspect_offsets bigint[],
     expected_offsets bigint[],  -- where each segment must begin; NULL = anywhere
     expected_ids uuid[],        -- the id that its partition must have; NULL = any
     key_digests bytea[],        -- with key_ids: the unique keys that made items duplicates, and the jobs that must still wait under them
@@ -1887,21 +1874,22 @@ create type queen.served_segment as (
     last_error text
 );
 
--- Runs of items that a vouch leaves out, and where each may occur.
-create type queen.suspects as (
-    segments int[],
-    items int[],
-    counts int[],
-    offsets bigint[]
-);
-
--- By segment, where a pusher has looked for duplicates itself (log_push_multi_v1).
-create type queen.vouch as (
-    upto bigint[],          -- p_verified
-    start bigint[],         -- p_verified_from
-    ids uuid[],             -- p_verified_ids
-    upto_at timestamptz[],  -- p_verified_at
-    unverified_at timestamptz[]
+-- The segments of one write, as aligned arrays. Their blobs travel beside them, because a row would copy those.
+-- A function says whether it needs names or ids, and other fields may be NULL. app/store/README.md explains vouches and suspects.
+create type queen.segments as (
+    counts int[],                    -- of messages
+    hashes bytea[],                  -- 16 bytes for each message
+    queues text[],
+    partitions text[],
+    partition_ids uuid[],            -- beside names: the partition that the vouch is for
+    vouch_from bigint[],
+    vouch_upto bigint[],             -- -1 = the vouch covers nothing
+    vouch_upto_at timestamptz[],
+    vouch_unknown_at timestamptz[],
+    suspect_segments int[],          -- from 1. The last four have an element for each run of suspects.
+    suspect_items int[],             -- the run's first message in its segment, from 0
+    suspect_counts int[],
+    suspect_offsets bigint[]         -- where that message may be
 );
 
 -- A pushed message that becomes a timer (log_timers_push_v1). Most fields are the columns of log_timers.

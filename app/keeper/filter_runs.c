@@ -32,7 +32,7 @@ void filter_runs_bind(struct filter_runs *runs, struct store store, struct pg_pa
         }
         runs->views[runs->count - 1].count++;
     }
-    store_bind_frames(store, runs->views, runs->count, params);
+    store_bind_segments(store, runs->views, runs->count, STORE_FRAMES_ONLY, params);
     PG_ARRAY(params, PG_UUID, runs->count, &partition_ids[i]);
     PG_ARRAY(params, PG_INT8, copies, origins[i].offset);
     pg_param_text(params, runs->hidden);

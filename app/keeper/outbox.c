@@ -55,15 +55,15 @@ enum {
 };
 
 PG_STATEMENT(move_statement, "outbox_store",
-             "select " STORE_COLUMNS " from queen.outbox_store_v1(" STORE_TELL_ARGS
-             ", p_ids => $18, p_repeats => $19, p_spread_to => $20)",
+             "select " STORE_COLUMNS " from queen.outbox_store_v1($1, $2, $3, $4, $5,"
+             " p_ids => $6, p_repeats => $7, p_spread_to => $8)",
              STORE_TYPES, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TEXT_ARRAY);
 
 PG_STATEMENT(delay_statement, "outbox_delay",
              "select " STORE_COLUMNS
-             ", wait_ms, postponed from queen.outbox_delay_v2(" STORE_PROBE_ARGS
-             ", p_timer_hashes => $19, p_timer_blobs => $20, p_ids => $21)",
-             STORE_TYPES, STORE_FRAMES_TYPES, PG_INT8_ARRAY);
+             ", wait_ms, postponed from queen.outbox_delay_v2($1, $2, $3, $5,"
+             " p_timers => $6, p_timer_blobs => $7, p_ids => $8)",
+             STORE_TYPES, PG_COMPOSITE, PG_BYTEA_ARRAY, PG_INT8_ARRAY);
 enum { DELAY_WAIT_MS = STORE_COLUMN_COUNT, DELAY_POSTPONED };
 
 static uint64_t outbox_mark(const struct spool_record *record)
@@ -189,7 +189,8 @@ static void delay_build(struct pg_job *job, struct pg_params *params)
     for (size_t i = 0; i < o->probes.count; i++)
         o->probes.views[i].probe = true;
     store_bind(o->keeper->store, o->probes.views, o->probes.count, &request_id, false, params);
-    store_bind_frames(o->keeper->store, o->delayed, o->delayed_ids.n / sizeof(int64_t), params);
+    store_bind_segments(o->keeper->store, o->delayed, o->delayed_ids.n / sizeof(int64_t),
+                        STORE_FRAMES_ONLY, params);
     put_ids(&o->delayed_ids, params);
 }
 

@@ -66,15 +66,15 @@ PG_STATEMENT(claim_statement, "reader_claim",
         PG_INT4
 
 PG_STATEMENT(commit_statement, "reader_commit",
-             "select " STORE_COLUMNS " from queen.reader_commit_v1(" STORE_TELL_ARGS
-             ", p_group_id => $18, p_lease => $19, p_partition_ids => $20, p_ends => $21,"
-             " p_judged => $22, p_duplicates => $23, p_counted => $24, p_matched => $25,"
-             " p_condition_version => $26)",
+             "select " STORE_COLUMNS " from queen.reader_commit_v1($1, $2, $3, $4, $5,"
+             " p_group_id => $6, p_lease => $7, p_partition_ids => $8, p_ends => $9,"
+             " p_judged => $10, p_duplicates => $11, p_counted => $12, p_matched => $13,"
+             " p_condition_version => $14)",
              STORE_TYPES, ACK_TYPES);
 
 PG_STATEMENT(filter_statement, "filter_commit",
              "select " STORE_COLUMNS " from queen.filter_commit_v1($1, $2, $3, $4, $5, $6, $7, $8, "
-             "$9, $10, $11, $12, $13, $14, $15)",
+             "$9, $10, $11, $12, $13, $14)",
              FILTER_RUNS_TYPES, ACK_TYPES);
 
 PG_STATEMENT(holders_statement, "reader_holders",

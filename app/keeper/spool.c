@@ -58,7 +58,7 @@ PG_STATEMENT(check_statement, "spool_check",
 enum { CHECK_NEEDS_KEY, CHECK_SPREAD, CHECK_DEDUPS, CHECK_IS_ORDERED, CHECK_BYTE_LIMIT };
 
 PG_STATEMENT(store_statement, "spool_store",
-             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ")",
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1($1, $2, $3, $4, $5)",
              STORE_TYPES);
 
 static void spool_look_again(struct spool *spool, uint64_t after_ms)

@@ -122,7 +122,7 @@ void ticks_bind_ready(const struct ticks *ticks, struct store store, struct pg_p
 {
     const struct tick *list = ticks->ready;
     size_t count = ticks->ready_count;
-    store_bind_frames(store, ticks->segments, count, params);
+    store_bind_segments(store, ticks->segments, count, STORE_FRAMES_ONLY, params);
     ticks_bind_rows(list, count, params);
     PG_ARRAY(params, PG_TIMESTAMPTZ, count, list[i].at * SECOND_US - CLOCK_PG_EPOCH_US);
     PG_ARRAY(params, PG_TIMESTAMPTZ, count, list[i].next * SECOND_US - CLOCK_PG_EPOCH_US);

@@ -75,9 +75,9 @@ PG_STATEMENT(due_statement, "schedules_due",
 /* Its columns are the first of fire_statement. */
 PG_STATEMENT(push_statement, "schedules_fire",
              "select queue, partition, fired, partition_id, last_offset"
-             " from queen.schedules_fire_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-             STORE_FRAMES_TYPES, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,
-             PG_TIMESTAMPTZ_ARRAY, PG_BYTEA_ARRAY);
+             " from queen.schedules_fire_v1($1, $2, $3, $4, $5, $6, $7, $8)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY,
+             PG_TIMESTAMPTZ_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_BYTEA_ARRAY);
 
 PG_STATEMENT(put_off_statement, "schedules_defer",
              "select from queen.schedules_defer_v1($1, $2, $3, $4, $5, $6)", PG_TEXT_ARRAY,

@@ -9,6 +9,8 @@
  * element type. */
 enum { ARRAY_FLAGS_AT = 4, ARRAY_COUNT_AT = 12, ARRAY_EMPTY_SIZE = 12 };
 
+enum { FIELD_HEAD_SIZE = 8 };
+
 void pg_params_clear(struct pg_params *p)
 {
     buf_clear(&p->bytes);
@@ -111,6 +113,27 @@ void pg_param_uuid(struct pg_params *p, const struct uuid *v)
 {
     param_begin(p);
     buf_put(&p->bytes, v->bytes, sizeof v->bytes);
+    param_end(p);
+}
+
+/* The value is the number of fields, and then each field's type, length and bytes. */
+void pg_param_composite(struct pg_params *p, const enum pg_oid *types, int count)
+{
+    int first = p->count - count;
+    size_t shift = sizeof(uint32_t) + (size_t)count * FIELD_HEAD_SIZE;
+    buf_reserve(&p->bytes, shift);
+    p->bytes.n += shift;
+    for (int i = count - 1; i >= 0; i--) {
+        size_t at = p->offset[first + i];
+        int length = p->length[first + i];
+        if (length > 0)
+            memmove(p->bytes.p + at + shift, p->bytes.p + at, (size_t)length);
+        shift -= FIELD_HEAD_SIZE;
+        set_be32(&p->bytes, at + shift, (uint32_t)types[i]);
+        set_be32(&p->bytes, at + shift + sizeof(uint32_t), (uint32_t)length);
+    }
+    set_be32(&p->bytes, p->offset[first], (uint32_t)count);
+    p->count = first;
     param_end(p);
 }
 

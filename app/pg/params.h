@@ -8,6 +8,7 @@
 
 /* Built-in type OIDs (catalog pg_type; fixed for ever). */
 enum pg_oid {
+    PG_COMPOSITE = 0, /* has no fixed OID, so the server takes the type from the statement */
     PG_BOOL = 16,
     PG_BYTEA = 17,
     PG_CHAR = 18,
@@ -48,6 +49,9 @@ void pg_param_text(struct pg_params *p,
                    struct slice v); /* valid UTF-8, no NUL: checked at the edge */
 void pg_param_bytea(struct pg_params *p, struct slice v);
 void pg_param_uuid(struct pg_params *p, const struct uuid *v);
+
+/* Turns the last `count` parameters, which have these types, into the fields of one. */
+void pg_param_composite(struct pg_params *p, const enum pg_oid *types, int count);
 
 /* One-dimensional arrays: begin, elements in order, end. */
 void pg_array_begin(struct pg_params *p, enum pg_oid element);

@@ -1,8 +1,8 @@
 /* Segments as the parameters of a statement, and its result as news for the dedup index. */
 #include "store/store.h"
 
+#include "base/clock.h"
 #include "pg/result.h"
-#include "store/dedup_params.h"
 
 enum {
     STATUS_DUPLICATE = 2,
@@ -13,9 +13,6 @@ enum {
 
 /* Retention deletes whole segments, so one may take only this share of a queue's retentionBytes. */
 enum { PIECES_OF_BYTE_LIMIT = 16 };
-
-static_assert(STORE_COLUMN_COUNT == STORE_PARTITION_ID + DEDUP_NEWS_COLUMNS,
-              "the news are the last columns");
 
 static const struct dedup_vouch no_vouch = {.from = 0, .upto = -1};
 
@@ -80,20 +77,58 @@ struct dedup_vouch store_vouch(struct store store, const struct store_segment *s
     return vouch.suspects == 0 ? vouch : no_vouch;
 }
 
-void store_bind_frames(struct store store, const struct store_segment *segments, size_t count,
-                       struct pg_params *params)
+/* A time before all that PostgreSQL can store becomes -infinity. */
+static int64_t pg_time(int64_t us)
+{
+    return us < INT64_MIN + CLOCK_PG_EPOCH_US ? INT64_MIN : us - CLOCK_PG_EPOCH_US;
+}
+
+static void bind_nulls(int count, struct pg_params *params)
+{
+    for (int i = 0; i < count; i++)
+        pg_param_null(params);
+}
+
+/* The fields of queen.segments. */
+static const enum pg_oid field_types[] = {
+    /* counts, hashes and names */
+    PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
+    /* vouches */
+    PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY, PG_TIMESTAMPTZ_ARRAY,
+    /* suspects */
+    PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT8_ARRAY};
+
+void store_bind_segments(struct store store, const struct store_segment *segments, size_t count,
+                         enum store_fields fields, struct pg_params *params)
 {
     PG_ARRAY(params, PG_INT4, count, segments[i].probe ? 0 : (int32_t)segments[i].count);
     PG_ARRAY(params, PG_BYTEA, count, segment_hashes(store, &segments[i]));
+    if (fields & STORE_NAMES) {
+        PG_ARRAY(params, PG_TEXT, count, segments[i].queue);
+        PG_ARRAY(params, PG_TEXT, count, segments[i].partition);
+    } else {
+        bind_nulls(2, params);
+    }
+    if (fields & STORE_VOUCHES) {
+        PG_ARRAY(params, PG_UUID, count, &segments[i].vouch.partition_id);
+        PG_ARRAY(params, PG_INT8, count, segments[i].vouch.from);
+        PG_ARRAY(params, PG_INT8, count, segments[i].vouch.upto);
+        PG_ARRAY(params, PG_TIMESTAMPTZ, count, pg_time(segments[i].vouch.upto_us));
+        PG_ARRAY(params, PG_TIMESTAMPTZ, count, pg_time(segments[i].vouch.unknown_us));
+    } else {
+        bind_nulls(5, params);
+    }
+    if ((fields & STORE_SUSPECTS) && store.suspects->count > 0) {
+        const struct dedup_suspects *suspects = store.suspects;
+        PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].segment);
+        PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].item);
+        PG_ARRAY(params, PG_INT4, suspects->count, suspects->at[i].count);
+        PG_ARRAY(params, PG_INT8, suspects->count, suspects->at[i].offset);
+    } else {
+        bind_nulls(4, params);
+    }
+    pg_param_composite(params, field_types, sizeof field_types / sizeof *field_types);
     PG_ARRAY(params, PG_BYTEA, count, segment_blob(store, &segments[i]));
-}
-
-void store_bind_known(struct store store, const struct store_segment *segments, size_t count,
-                      const struct uuid *request_id, struct pg_params *params)
-{
-    store_bind_frames(store, segments, count, params);
-    dedup_put_vouches(segments, count, params);
-    pg_param_uuid(params, request_id);
 }
 
 void store_bind(struct store store, struct store_segment *segments, size_t count,
@@ -105,11 +140,10 @@ void store_bind(struct store store, struct store_segment *segments, size_t count
         segments[i].vouch = segment_ask(store, &segments[i]);
         slot_count(&store.counters->dedup_suspects, segments[i].vouch.suspects);
     }
-    store_bind_known(store, segments, count, request_id, params);
+    store_bind_segments(store, segments, count, STORE_NAMES | STORE_VOUCHES | STORE_SUSPECTS,
+                        params);
+    pg_param_uuid(params, request_id);
     pg_param_bool(params, retry);
-    dedup_put_suspects(store.suspects, params);
-    PG_ARRAY(params, PG_TEXT, count, segments[i].queue);
-    PG_ARRAY(params, PG_TEXT, count, segments[i].partition);
     pg_param_int4(params, store.index != NULL ? STORE_TELL_MAX : 0);
 }
 
@@ -147,6 +181,31 @@ bool store_row_history_changed(const PGresult *r, int row)
     return pg_get_int4(r, row, STORE_STATUS) == STATUS_HISTORY_CHANGED;
 }
 
+/* Whether the row says that its queue has no dedup window. */
+static bool row_is_bare(const PGresult *r, int row)
+{
+    return pg_is_null(r, row, STORE_ACCEPTED) && !pg_is_null(r, row, STORE_BEHIND) &&
+           !pg_get_bool(r, row, STORE_BEHIND) && !pg_is_null(r, row, STORE_CREATED);
+}
+
+bool store_row_news(const PGresult *r, int row, struct dedup_news *news)
+{
+    if (pg_is_null(r, row, STORE_ACCEPTED))
+        return false;
+    *news = (struct dedup_news){.partition_id = pg_get_uuid(r, row, STORE_PARTITION_ID),
+                                .base = pg_get_int8(r, row, STORE_BASE),
+                                .created_us = pg_get_time_us(r, row, STORE_CREATED),
+                                .accepted = pg_get_bool(r, row, STORE_ACCEPTED)};
+    /* The others are NULL when nothing had to be searched. */
+    if (!pg_is_null(r, row, STORE_TOLD))
+        news->told = pg_get_bytes(r, row, STORE_TOLD);
+    if (!pg_is_null(r, row, STORE_UNKNOWN))
+        news->unknown_us = pg_get_time_us(r, row, STORE_UNKNOWN);
+    if (!pg_is_null(r, row, STORE_BEHIND))
+        news->behind = pg_get_bool(r, row, STORE_BEHIND);
+    return true;
+}
+
 void store_note(struct store store, const struct store_segment *segment, struct dedup_news news)
 {
     if (store.index == NULL)
@@ -160,12 +219,12 @@ bool store_note_row(struct store store, const struct store_segment *segment, con
 {
     struct store_segment stored = *segment;
     struct dedup_news news;
-    if (store.index != NULL && dedup_news_is_bare(r, row, STORE_PARTITION_ID)) {
+    if (store.index != NULL && row_is_bare(r, row)) {
         struct uuid id = pg_get_uuid(r, row, STORE_PARTITION_ID);
         dedup_note_bare(store.index, segment->queue, segment->partition, &id,
                         pg_get_time_us(r, row, STORE_CREATED));
     }
-    if (!dedup_news_read(r, row, STORE_PARTITION_ID, &news))
+    if (!store_row_news(r, row, &news))
         return false;
     if (store_row_duplicates(r, row) > 0)
         stored.count = 0;

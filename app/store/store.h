@@ -1,6 +1,7 @@
 /* Appending to the log: packs messages into segments, asks the dedup index, binds the parameters
  * and notes the result in the index. Callers run the statement, and keep their own rules for
- * duplicates and retries. Nothing here fails; an impossible result from SQL ends the process. */
+ * duplicates and retries. Nothing here fails; an impossible result from SQL ends the process.
+ * See README.md for vouches, suspects and news. */
 #ifndef STORE_STORE_H
 #define STORE_STORE_H
 
@@ -56,51 +57,27 @@ static inline size_t store_message_bytes(const struct store_message *m)
 /* The message as a segment of its own. Valid until the packer's next use. */
 struct slice store_message_pack(struct segment_packer *packer, const struct store_message *m);
 
-/* Parameters. Each of the three sets begins with the one before it. A statement binds one set
- * first and its own parameters after it. Its _ARGS name the arguments of the SQL function. */
+/* The optional fields of queen.segments. The counts and hashes are always bound. */
+enum store_fields {
+    STORE_FRAMES_ONLY = 0,
+    STORE_NAMES = 1,
+    STORE_VOUCHES = 2,  /* with the partition ids; the caller has set them from store_vouch() */
+    STORE_SUSPECTS = 4, /* for store_bind() */
+};
 
-/* $1 to $3, for a function that skips deduplication. */
-#define STORE_FRAMES_TYPES PG_INT4_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY
-#define STORE_FRAMES_ARGS  "p_counts => $1, p_hashes => $2, p_blobs => $3"
-void store_bind_frames(struct store store, const struct store_segment *segments, size_t count,
-                       struct pg_params *params);
+/* Binds two parameters: the segments (PG_COMPOSITE) and their blobs (PG_BYTEA_ARRAY). */
+void store_bind_segments(struct store store, const struct store_segment *segments, size_t count,
+                         enum store_fields fields, struct pg_params *params);
 
-/* $1 to $9, for log_allocate_v1. The caller has set each vouch from store_vouch(). */
-#define STORE_KNOWN_TYPES                                                                          \
-    STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,         \
-        PG_TIMESTAMPTZ_ARRAY, PG_UUID
-#define STORE_KNOWN_ARGS                                                                           \
-    STORE_FRAMES_ARGS ", p_partition_ids => $4, p_known_from => $5, p_known_upto => $6,"           \
-                      " p_known_at => $7, p_unknown_at => $8, p_request_id => $9"
-void store_bind_known(struct store store, const struct store_segment *segments, size_t count,
-                      const struct uuid *request_id, struct pg_params *params);
-
-/* $1 to $17, for log_push_multi_v1 and the functions that call it. It asks the dedup index.
+/* Asks the dedup index, and binds the first five parameters of log_push_multi_v1: p_segments,
+ * p_blobs, p_request_id, p_retry and p_tell.
  * retry: an earlier try under this request id may have committed. */
-#define STORE_TYPES                                                                                \
-    STORE_KNOWN_TYPES, PG_BOOL, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT8_ARRAY,        \
-        PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4
-#define STORE_VOUCH_ARGS                                                                           \
-    "p_verified_ids => $4, p_verified_from => $5, p_verified => $6, p_verified_at => $7,"          \
-    " p_unverified_at => $8, p_request_id => $9, p_suspect_segments => $11,"                       \
-    " p_suspect_items => $12, p_suspect_counts => $13, p_suspect_offsets => $14"
-#define STORE_DEDUP_ARGS STORE_VOUCH_ARGS ", p_retry => $10"
-#define STORE_ARGS STORE_FRAMES_ARGS ", " STORE_DEDUP_ARGS ", p_queues => $15, p_partitions => $16"
-/* For a function that returns STORE_COLUMNS. */
-#define STORE_TELL_ARGS STORE_ARGS ", p_tell => $17"
-/* For one that only probes the log, where a retry makes no difference. */
-#define STORE_PROBE_ARGS                                                                           \
-    STORE_FRAMES_ARGS ", " STORE_VOUCH_ARGS ", p_queues => $15,"                                   \
-                      " p_partitions => $16, p_tell => $17"
-/* For a function that takes one message in place of the arrays. */
-#define STORE_SINGLE_ARGS                                                                          \
-    "p_hash => $2[1], p_blob => $3[1], " STORE_DEDUP_ARGS                                          \
-    ", p_queue => $15[1], p_partition => $16[1]"
+#define STORE_TYPES PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID, PG_BOOL, PG_INT4
 void store_bind(struct store store, struct store_segment *segments, size_t count,
                 const struct uuid *request_id, bool retry, struct pg_params *params);
 
-/* Returns a vouch without suspects. It has from > upto if the index cannot rule out duplicates,
- * which a bare one need not. */
+/* Returns a vouch without suspects. It covers no offset (from > upto) if it is bare, or if the
+ * index cannot rule out duplicates. */
 struct dedup_vouch store_vouch(struct store store, const struct store_segment *segment);
 
 /* Results. A statement selects these columns first; there is one row for each segment. */
@@ -115,7 +92,11 @@ enum {
     STORE_PARTITION_ID,
     STORE_BASE,
     STORE_CREATED,
-    STORE_COLUMN_COUNT = STORE_PARTITION_ID + 7
+    STORE_ACCEPTED,
+    STORE_TOLD,
+    STORE_UNKNOWN,
+    STORE_BEHIND,
+    STORE_COLUMN_COUNT
 };
 
 /* In STORE_DUP_OFFSET: the original is a delayed push that still waits. */
@@ -136,6 +117,9 @@ bool store_row_is_conflict(const PGresult *r, int row);
 
 /* With p_previous_ts: the log has lost the record that the segment's writer has read last. */
 bool store_row_history_changed(const PGresult *r, int row);
+
+/* Returns false if the row has no news. news->told is valid as long as the result. */
+[[nodiscard]] bool store_row_news(const PGresult *r, int row, struct dedup_news *news);
 
 /* After the commit: tells the dedup index of the segment's row. Returns whether the row shows that
  * others have appended to the partition since the vouch. */

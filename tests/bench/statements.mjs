@@ -15,7 +15,7 @@ const hashes = (first, count) => `array(select decode(md5(o::text), 'hex') from 
 const joined = (array) => `(select string_agg(h, '') from unnest(${array}) as h)`;
 
 // A step is a FROM clause that gives one row for each request that it has served.
-const stored = 'ids, sizes, packed, blobs, null, null, null, null, null';
+const stored = 'queen.segments_by_id_v1(ids, sizes, packed), blobs, null';
 const byOffset = 'ids, groups, leases, ends, sizes, zeros';
 const push = `queen.log_allocate_v1(${stored})`;
 const pushLease = `queen.log_push_lease_v1(${stored}, groups, sizes, zeros, leases) where take > 0`;
@@ -27,7 +27,7 @@ const ackLease = `queen.log_ack_lease_v1(${byOffset}, leases, queues, zeros, 400
 const ackWhole = 'queen.log_ack_multi_v1(ids, groups, ends, leases, sizes) where ok';
 const ackCompleted = 'queen.log_ack_completed_v1(ids, groups, leases, packed, blanks)';
 const ackByHash = "unnest(ids) as id where queen.log_ack_by_hash_v1(id, 'g', 'w', named, statuses) -> 'leaseReleased' = 'true'";
-const pushJobs = `queen.log_allocate_v1(ids[1:1], array[n], array[${joined('job_hashes')}], blobs[1:1], null), unnest(claims)`;
+const pushJobs = `queen.log_allocate_v1(queen.segments_by_id_v1(ids[1:1], array[n], array[${joined('job_hashes')}]), blobs[1:1], null), unnest(claims)`;
 const complete = 'queen.job_complete_v1(claims, ids, groups, leases, blanks, offsets, job_hashes)';
 const ackJobs = "unnest(claims) as c, queen.job_ack_v1(ids[c], 'g', 'w', offsets[c:c], job_hashes[c:c], statuses, null, null) where outcome = 'completed'";
 

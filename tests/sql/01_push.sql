@@ -41,8 +41,7 @@ select ok((select last_write_at > now() - interval '1 minute' from queen.log_par
 -- Several partitions in one call: verdicts by ordinal
 select is(pg_temp.rows(
     $$select p.ordinal, p.status, p.base_offset, p.partition_id = pg_temp.pid(x.q, x.p)
-      from queen.log_push_multi_v1('{m2,m1,q}', '{p,p,p}', '{1,2,1}', array[pg_temp.hash('x'), pg_temp.hash('x') || pg_temp.hash('y'), pg_temp.hash('b')],
-               '{-1,-1,-1}', '{x,xy,b}', queen.uuid_v7_v1(), false) as p
+      from queen.log_push_multi_v1(queen.segments_by_name_v1('{m2,m1,q}', '{p,p,p}', '{1,2,1}', array[pg_temp.hash('x'), pg_temp.hash('x') || pg_temp.hash('y'), pg_temp.hash('b')]), '{x,xy,b}', queen.uuid_v7_v1(), false) as p
       join unnest('{m2,m1,q}'::text[], '{p,p,p}'::text[]) with ordinality as x (q, p, o) on x.o = p.ordinal order by 1$$),
     '(1,1,0,t) (2,1,0,t) (3,2,4,t)', 'three partitions, one of them a duplicate');
 select is((select count(*) from queen.log_segments where partition_id = pg_temp.pid('q')), 2::bigint, 'the duplicate stored nothing');
@@ -78,8 +77,7 @@ select is(pg_temp.push('r', 'p', '{a,b}', -1, '00000000-0000-0000-0000-000000000
 select is(pg_temp.push('r', 'p', '{d}', -1, '00000000-0000-0000-0000-00000000000c', true), 'queued 3', 'a retry whose first try was lost');
 select is(pg_temp.push('r', 'p', '{a}', -1, '00000000-0000-0000-0000-00000000000d', true), 'duplicate 0@0', 'a retry that is a duplicate');
 select is(pg_temp.rows(
-    $$select p.ordinal, p.status, p.base_offset from queen.log_push_multi_v1('{r,r2}', '{p,p}', '{1,1}', array[pg_temp.hash('c'), pg_temp.hash('c')],
-               '{-1,-1}', '{c,c}', '00000000-0000-0000-0000-00000000000b', true) as p order by 1$$),
+    $$select p.ordinal, p.status, p.base_offset from queen.log_push_multi_v1(queen.segments_by_name_v1('{r,r2}', '{p,p}', '{1,1}', array[pg_temp.hash('c'), pg_temp.hash('c')]), '{c,c}', '00000000-0000-0000-0000-00000000000b', true) as p order by 1$$),
     '(1,1,2) (2,1,0)', 'a retry of which one segment was stored');
 select pg_temp.age('r', 'p', interval '11 minutes');
 select pg_temp.configure('r', '{"dedupWindowSeconds":0}');
@@ -92,14 +90,14 @@ select is((select c.committed from queen.log_consumers c where c.partition_id = 
           'a partition gets the cursor rows of the registered groups');
 
 -- Refusals
-select matches(pg_temp.raises($$select queen.log_push_multi_v1('{q}', '{p,o}', '{1}', '{}', '{-1}', '{x}', null, false)$$), '^22023 .*misaligned', 'misaligned arrays');
-select matches(pg_temp.raises(format($$select queen.log_push_multi_v1('{%s}', '{%s}', '{%s}', array['\x%s'::bytea], '{-1}', array[%s]::bytea[], null, false)$$, q, p, n, h, b)),
+select matches(pg_temp.raises($$select queen.log_push_multi_v1(queen.segments_by_name_v1('{q}', '{p,o}', '{1}', '{}'), '{x}', null, false)$$), '^22023 .*misaligned', 'misaligned arrays');
+select matches(pg_temp.raises(format($$select queen.log_push_multi_v1(queen.segments_by_name_v1('{%s}', '{%s}', '{%s}', array['\x%s'::bytea]), array[%s]::bytea[], null, false)$$, q, p, n, h, b)),
                '^22023 .*bad segment 1', 'refused: ' || why)
 from (values ('""', 'p', 1, md5('a'), '''x''', 'empty queue'), ('q', '""', 1, md5('a'), '''x''', 'empty partition'), ('q', 'p', 0, '', '''x''', 'no message'),
              ('q', 'p', 2, md5('a'), '''x''', 'too few hashes'), ('q', 'p', 1, md5('a') || '00', '''x''', 'odd hashes'), ('q', 'p', 1, md5('a'), 'null', 'no blob')) as v (q, p, n, h, b, why);
-select matches(pg_temp.raises($$select queen.log_push_multi_v1('{q,q}', '{p,p}', '{1,1}', array[pg_temp.hash('u1'), pg_temp.hash('u2')], '{-1,-1}', '{x,x}', null, false)$$),
+select matches(pg_temp.raises($$select queen.log_push_multi_v1(queen.segments_by_name_v1('{q,q}', '{p,p}', '{1,1}', array[pg_temp.hash('u1'), pg_temp.hash('u2')]), '{x,x}', null, false)$$),
                '^22023 .*twice', 'a partition named twice');
-select is((select count(*) from queen.log_push_multi_v1('{}', '{}', '{}', '{}', '{}', '{}', null, false)), 0::bigint, 'nothing to push');
+select is((select count(*) from queen.log_push_multi_v1(queen.segments_by_name_v1('{}', '{}', '{}', '{}'), '{}', null, false)), 0::bigint, 'nothing to push');
 
 -- Segments by offset
 select is(pg_temp.rows(

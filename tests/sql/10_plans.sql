@@ -6,9 +6,9 @@ select no_plan();
 set local statement_timeout = '120s';
 
 -- Each round vouches for the earlier ones, which saves the search for duplicates.
-select queen.log_push_multi_v1((select array_agg('big'::text) from generate_series(1, 2000)), (select array_agg('p' || i) from generate_series(1, 2000) i),
-    (select array_agg(2) from generate_series(1, 2000)), array_fill(pg_temp.hash('a' || k) || pg_temp.hash('b' || k), array[2000]),
-    array_fill(2::bigint * k - 3, array[2000]), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), queen.uuid_v7_v1(), false)
+select queen.log_push_multi_v1(pg_temp.with_vouch(queen.segments_by_name_v1((select array_agg('big'::text) from generate_series(1, 2000)), (select array_agg('p' || i) from generate_series(1, 2000) i),
+    (select array_agg(2) from generate_series(1, 2000)), array_fill(pg_temp.hash('a' || k) || pg_temp.hash('b' || k), array[2000])), null,
+    array_fill(2::bigint * k - 3, array[2000])), (select array_agg('a,b'::bytea) from generate_series(1, 2000)), queen.uuid_v7_v1(), false)
 from generate_series(1, 3) k \g /dev/null
 select pg_temp.push('small', 'p', array['x' || k, 'y' || k]) from generate_series(1, 3) k \g /dev/null
 select pg_temp.pop('big', 'w', 1, 1), pg_temp.pop('small', 'w', 1, 1, 'other') \g /dev/null

@@ -12,7 +12,7 @@ select pg_temp.push('jobs', queen.job_partition_name_v1(), '{b}'), pg_temp.push(
        queen.push_receipts_add_v1('{ordered}', array[pg_temp.hash('a')], array[gen_random_uuid()], p_undelayed_hashes => null, p_partitions => null, p_hashes => null, p_postponed => null) \g /dev/null
 select pg_temp.pid('ordered') as id \gset
 select count(*) from queen.log_partition_v1(:'id') as p,
-    queen.log_allocate_v1(array[p.id], '{1}', pg_temp.hashes('{c}'), '{c}', null, '{0}', array[p.last_offset], array[p.last_created_at], '{-infinity}', 10) \g /dev/null
+    queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[p.id], '{1}', pg_temp.hashes('{c}')), '{0}', array[p.last_offset], array[p.last_created_at], '{-infinity}'), '{c}', null, 10) \g /dev/null
 select count(*) from queen.queues_limited_v2(0), queen.queues_need_key_v1(1), queen.queues_spread_v1(1), queen.queues_capped_v1(1) \g /dev/null
 select ok(pg_stat_get_xact_function_calls('queen.log_allocate_v1'::regproc) > 0, 'calls are counted');
 -- The planner calls a constant once, and keeps its value.

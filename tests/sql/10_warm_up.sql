@@ -11,13 +11,13 @@ select pg_temp.configure('j', '{"profile": "jobs"}'), pg_temp.push('j', queen.jo
 -- In order. %1$L has the job partition, %2$L the ordered one, and %3$L and %4$L a new hash each.
 create temp table calls (place serial, lane text, sql text);
 insert into calls (lane, sql) values
-    ('push', $$take = 1 from queen.log_push_lease_v1(%1$L, '{1}', %3$L, '{x}', null, null, null, null, null,
+    ('push', $$take = 1 from queen.log_push_lease_v1(queen.segments_by_id_v1(%1$L, '{1}', %3$L), '{x}', null,
                                                      '{g}', '{1}', '{0}', '{w}', p_jobs => '{1}')$$),
-    ('push', $$take = 1 from queen.log_push_lease_v1(%2$L, '{1}', %3$L, '{x}', null, null, null, null, null,
+    ('push', $$take = 1 from queen.log_push_lease_v1(queen.segments_by_id_v1(%2$L, '{1}', %3$L), '{x}', null,
                                                      '{g}', '{1}', '{0}', '{w}')$$),
-    ('push', $$true from queen.log_allocate_v1(%1$L, '{1}', %3$L, '{x}', null)$$),
-    ('push', $$true from queen.log_allocate_v1(%1$L, '{1}', %3$L, '{x}', null)$$),
-    ('push', $$status = 1 from queen.log_push_multi_v1('{q}', '{p}', '{1}', %4$L, '{-1}', '{x}', null, false,
+    ('push', $$true from queen.log_allocate_v1(queen.segments_by_id_v1(%1$L, '{1}', %3$L), '{x}', null)$$),
+    ('push', $$true from queen.log_allocate_v1(queen.segments_by_id_v1(%1$L, '{1}', %3$L), '{x}', null)$$),
+    ('push', $$status = 1 from queen.log_push_multi_v1(queen.segments_by_name_v1('{q}', '{p}', '{1}', %4$L), '{x}', null, false,
                                                        p_tell => 100, p_unlimited => true)$$),
     ('flusher', $$released from queen.log_ack_multi_v2(%2$L, '{g}', '{w}', '{1}', '{1}', '{0}')$$),
     ('flusher', $$true from queen.job_complete_v1('{1}', %1$L, '{g}', '{w}', '{""}', '{1}', %3$L)$$),

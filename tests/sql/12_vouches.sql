@@ -13,6 +13,15 @@ create function pg_temp.told(p_told bytea) returns text language sql as $$
     join generate_series(0, 25) as l on pg_temp.hash(chr(97 + l)) = substring(p_told from 16 * k + 1 for 16) $$;
 create function pg_temp.at(p_offset bigint, p_partition text default 'p') returns timestamptz language sql as $$
     select created_at from queen.log_txns where partition_id = pg_temp.pid('q', p_partition) and end_offset = p_offset $$;
+create function pg_temp.with_suspects(p_segments queen.segments, p_of int[], p_items int[], p_counts int[], p_offsets bigint[])
+returns queen.segments language plpgsql as $$
+begin
+    p_segments.suspect_segments := p_of;
+    p_segments.suspect_items := p_items;
+    p_segments.suspect_counts := p_counts;
+    p_segments.suspect_offsets := p_offsets;
+    return p_segments;
+end $$;
 -- A push with a vouch for [from, upto] as it is; suspects as {item, count, offset}.
 create function pg_temp.vouched(p_ids text[], p_from bigint, p_upto bigint, p_suspect int[] default null,
                                 p_at timestamptz default null, p_unknown timestamptz default null, p_tell int default 100,
@@ -22,10 +31,10 @@ create function pg_temp.vouched(p_ids text[], p_from bigint, p_upto bigint, p_su
            || case when p.accepted is null then ', nothing to remember'
                    when not p.accepted then ', another log' else '' end
            || coalesce(', told ' || nullif(pg_temp.told(p.told), ''), '') || case when p.behind then ', behind' else '' end
-    from queen.log_push_multi_v1('{q}', array[p_partition], array[cardinality(p_ids)], array[pg_temp.all_hashes(p_ids)], array[p_upto],
-             '{x}', queen.uuid_v7_v1(), false, array[p_from], array[coalesce(pg_temp.pid('q', p_partition), '00000000-0000-0000-0000-000000000000')],
-             array[coalesce(p_at, pg_temp.at(p_upto, p_partition))], array[coalesce(p_unknown, now() - interval '2 hours')],
-             case when p_suspect is not null then '{1}'::int[] end, p_suspect[1:1], p_suspect[2:2], array[p_suspect[3]]::bigint[],
+    from queen.log_push_multi_v1(pg_temp.with_suspects(pg_temp.with_vouch(queen.segments_by_name_v1('{q}', array[p_partition], array[cardinality(p_ids)], array[pg_temp.all_hashes(p_ids)]), array[p_from], array[p_upto],
+             array[coalesce(p_at, pg_temp.at(p_upto, p_partition))], array[coalesce(p_unknown, now() - interval '2 hours')], array[coalesce(pg_temp.pid('q', p_partition), '00000000-0000-0000-0000-000000000000')]),
+             case when p_suspect is not null then '{1}'::int[] end, p_suspect[1:1], p_suspect[2:2], array[p_suspect[3]]::bigint[]),
+             '{x}', queen.uuid_v7_v1(), false,
              p_tell) as p $$;
 
 -- Suspects
@@ -64,8 +73,8 @@ update queen.queues set dedup_window_seconds = 3600 where name = 'q';
 -- The shortcut
 create function pg_temp.known(p_from bigint, p_upto bigint, p_at timestamptz, p_unknown timestamptz) returns text language sql as $$
     select coalesce((select 'queued ' || a.base_offset
-                     from queen.log_allocate_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('s')], '{x}', null, array[p_from], array[p_upto],
-                                                array[p_at], array[p_unknown]) as a), 'refused') $$;
+                     from queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('s')]), array[p_from], array[p_upto],
+                                                array[p_at], array[p_unknown]), '{x}', null) as a), 'refused') $$;
 select is(pg_temp.known(0, 16, pg_temp.at(16), now()), 'refused', 'somebody has stored since');
 select is(pg_temp.known(0, 17, now() - interval '1 day', now()), 'refused', 'another log');
 select is(pg_temp.known(3, 17, pg_temp.at(17), now()), 'refused', 'something below may be inside the window');
@@ -76,9 +85,9 @@ update queen.queues set dedup_window_seconds = 0 where name = 'q';
 select is(pg_temp.known(0, -1, now(), now()), 'queued 20', 'but it is without one');
 select is(pg_temp.known(0, 19, pg_temp.at(19), now()), 'refused', 'an old vouch is still refused, because its caller would extend it');
 create function pg_temp.late(p_request int, p_tell int) returns bigint language sql as $$
-    select count(*) from queen.log_allocate_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('s')], '{x}', ('01890000-0000-7000-8000-00000000000' || p_request)::uuid,
-                                               '{0}', '{-1}', array[now()], array[now()], p_tell) $$;
-select count(*) from queen.log_push_multi_v1('{q}', '{p}', '{1}', array[pg_temp.hash('s')], '{-1}', '{x}', '01890000-0000-7000-8000-000000000001', true) \g /dev/null
+    select count(*) from queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('s')]),
+                                               '{0}', '{-1}', array[now()], array[now()]), '{x}', ('01890000-0000-7000-8000-00000000000' || p_request)::uuid, p_tell) $$;
+select count(*) from queen.log_push_multi_v1(queen.segments_by_name_v1('{q}', '{p}', '{1}', array[pg_temp.hash('s')]), '{x}', '01890000-0000-7000-8000-000000000001', true) \g /dev/null
 select is(pg_temp.late(1, 0), 0::bigint, 'a first try that arrives after its retry stores nothing');
 select is(pg_temp.late(1, 100), 0::bigint, 'also on a contested partition');
 select is(pg_temp.late(2, 0), 1::bigint, 'a late try without a retry is stored');
@@ -118,7 +127,7 @@ select is(queen.log_dedup_window_v1(), 7200, 'a longer one');
 
 -- Nothing of this reads the window: 600 rows are in it
 select queen.log_provision_v1('{q}', '{long}') \g /dev/null
-select queen.log_allocate_v1(array[id], '{2}', array[pg_temp.all_hashes(array['m' || k, 'n' || k])], '{x}', null)
+select queen.log_allocate_v1(queen.segments_by_id_v1(array[id], '{2}', array[pg_temp.all_hashes(array['m' || k, 'n' || k])]), '{x}', null)
 from pg_temp.pid('q', 'long') as id, generate_series(0, 599) k \g /dev/null
 create function pg_temp.fetched() returns bigint language sql as $$
     select sum(coalesce(idx_tup_fetch, 0) + seq_tup_read)::bigint from pg_stat_xact_user_tables where schemaname = 'queen' and relname = 'log_txns' $$;
@@ -147,7 +156,7 @@ select is(pg_temp.vouched('{x,y}', 0, 1, p_partition => 'gap'), 'queued 5, told 
 
 select pg_temp.push('idle', 'p', '{a}'), pg_temp.age('idle', 'p', '2 hours');
 select is((select (accepted, told, behind, unknown_at between now() - interval '61 minutes' and now() - interval '59 minutes')::text
-           from queen.log_push_multi_v1('{idle}', '{p}', '{1}', array[pg_temp.hash('a')], '{-1}', '{a}', null, false, p_tell => 9)),
+           from queen.log_push_multi_v1(queen.segments_by_name_v1('{idle}', '{p}', '{1}', array[pg_temp.hash('a')]), '{a}', null, false, p_tell => 9)),
           '(f,"\\x",f,t)', 'a partition without a push in the window answers as a search would');
 
 select * from finish();

@@ -7,8 +7,7 @@ create function pg_temp.piece(p_frames int, p_bytes bytea) returns bytea languag
     select '\x5a2a4d1808000000'::bytea || int4send(p_frames) || int4send(length(p_bytes)) || p_bytes $$;
 create function pg_temp.push_three(p_queue text, p_blob bytea, p_retry boolean) returns text language sql as $$
     select m.status || ' at ' || m.base_offset
-    from queen.log_push_multi_v1(array[p_queue], '{p}', '{3}', array[pg_temp.hash('a') || pg_temp.hash('b') || pg_temp.hash('c')],
-                                 '{-1}', array[p_blob], '00000000-0000-7000-8000-000000000001', p_retry) as m $$;
+    from queen.log_push_multi_v1(queen.segments_by_name_v1(array[p_queue], '{p}', '{3}', array[pg_temp.hash('a') || pg_temp.hash('b') || pg_temp.hash('c')]), array[p_blob], '00000000-0000-7000-8000-000000000001', p_retry) as m $$;
 
 select is(pg_temp.push('q', 'p', '{x}'), 'queued 0');
 select is(pg_temp.push_three('q', pg_temp.piece(2, 'a,b') || pg_temp.piece(1, 'c'), retry), '1 at 1', 'queued once, retry ' || retry)

@@ -27,12 +27,12 @@ create function pg_temp.claim(p_id uuid default gen_random_uuid()) returns text 
     select p_id::text $$;
 create function pg_temp.tick() returns void language sql as $$
     select from queen.schedules_next_v1(1000, false) as n, queen.schedules_due_v1(1, n.first_at, false) as d,
-        queen.schedules_fire_v1('{1}', array[pg_temp.hash('t')], '{x}', array[d.queue], array[d.key], array[d.version],
+        queen.schedules_fire_v1(queen.segments_by_id_v1(null, '{1}', array[pg_temp.hash('t')]), '{x}', array[d.queue], array[d.key], array[d.version],
                                 array[d.next_at], array[d.next_at + interval '1 s'], '{}') $$;
 create function pg_temp.drain() returns void language sql as $$
     select from (select array_agg(id) from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20)) as o (ids),
-        queen.outbox_store_v1('{q}', array[queen.job_partition_name_v1()], '{1}', array[pg_temp.hash('o')], '{-1}',
-                              '{x}', null, false, null, null, null, null, null, null, null, null, 0, o.ids, '{}', p_spread_to => null) $$;
+        queen.outbox_store_v1(queen.segments_by_name_v1('{q}', array[queen.job_partition_name_v1()], '{1}', array[pg_temp.hash('o')]),
+                              '{x}', null, false, 0, o.ids, '{}', p_spread_to => null) $$;
 create function pg_temp.work(p_status text default 'completed', p_most int default 1) returns void
 language plpgsql as $$
 declare c_lease constant text := gen_random_uuid();

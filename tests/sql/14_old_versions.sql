@@ -27,7 +27,7 @@ declare
     v_end bigint;
 begin
     for i in 1 .. p_churn loop
-        select base_offset into v_end from queen.log_push_lease_v1(c_ids, '{1}', array[pg_temp.hash('x')], '{x}', null, null, null, null, null, '{g}', '{1}', '{60}', '{w}');
+        select base_offset into v_end from queen.log_push_lease_v1(queen.segments_by_id_v1(c_ids, '{1}', array[pg_temp.hash('x')]), '{x}', null, '{g}', '{1}', '{60}', '{w}');
         perform queen.log_ack_multi_v1(c_ids, '{g}', array[v_end], '{w}', '{1}');
         commit;
     end loop;

@@ -10,7 +10,7 @@ create temp table ends as select min(name) filter (where first) as low, min(name
 from (select p.name, row_number() over (order by p.id) = 1 as first from queen.log_partitions p where p.queue_id = (select id from queen.queues where name = 'order')) t;
 select low, high from ends \gset
 create function pg_temp.both(p_first text, p_second text, p_id text) returns text language sql as $$
-    select format($q$select status::text from queen.log_push_multi_v1('{order,order}', '{%s,%s}', '{1,1}', array[pg_temp.hash(%L), pg_temp.hash(%L)], '{-1,-1}', '{x,x}', queen.uuid_v7_v1(), false)$q$,
+    select format($q$select status::text from queen.log_push_multi_v1(queen.segments_by_name_v1('{order,order}', '{%s,%s}', '{1,1}', array[pg_temp.hash(%L), pg_temp.hash(%L)]), '{x,x}', queen.uuid_v7_v1(), false)$q$,
                   p_first, p_second, p_id, p_id) $$;
 select pg_temp.do('c', 'begin') \g /dev/null
 select pg_temp.on('c', format('select name from queen.log_partitions where id = %L for update', pg_temp.pid('order', :'low'))) \g /dev/null
@@ -136,10 +136,10 @@ create function pg_temp.loop(p_session int, p_rounds int) returns text language 
     select format($q$do $d$ declare v_parts text[]; r record; begin
         for i in 1 .. %2$s loop
             select array_agg('p' || k order by md5(%1$s || '/' || i || '/' || k)) into v_parts from generate_series(1, 3) k;
-            for r in select p.ordinal, p.status from queen.log_push_multi_v1('{load,load,load}', v_parts, '{2,2,2}',
-                array(select pg_temp.hash('s' || i) || pg_temp.hash('%1$s/' || i) from generate_series(1, 3)), '{-1,-1,-1}', '{x,x,x}', queen.uuid_v7_v1(), false) as p
+            for r in select p.ordinal, p.status from queen.log_push_multi_v1(queen.segments_by_name_v1('{load,load,load}', v_parts, '{2,2,2}',
+                array(select pg_temp.hash('s' || i) || pg_temp.hash('%1$s/' || i) from generate_series(1, 3))), '{x,x,x}', queen.uuid_v7_v1(), false) as p
                 where p.status = 2 loop
-                perform queen.log_push_multi_v1('{load}', array[v_parts[r.ordinal]], '{1}', array[pg_temp.hash('%1$s/' || i)], '{-1}', '{x}', queen.uuid_v7_v1(), false);
+                perform queen.log_push_multi_v1(queen.segments_by_name_v1('{load}', array[v_parts[r.ordinal]], '{1}', array[pg_temp.hash('%1$s/' || i)]), '{x}', queen.uuid_v7_v1(), false);
             end loop;
             commit;
         end loop;

@@ -30,7 +30,7 @@ select is(pg_temp.recount('q'), 7, 'a count does not wait for another that is be
 select pg_temp.do('a', 'commit');
 select is(pg_temp.bound('q'), 7, 'and takes no addition from it');
 
-select from queen.log_allocate_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('h')], '{h}', null) \g /dev/null
+select from queen.log_allocate_v1(queen.segments_by_id_v1(array[pg_temp.pid('q')], '{1}', array[pg_temp.hash('h')]), '{h}', null) \g /dev/null
 select is(pg_temp.bound('q'), 8, 'a replay counts, which does not know the limit');
 
 update queen.queue_sizes set unseen_from = '9000000000', unseen = '{}';
@@ -119,7 +119,7 @@ declare
 begin
     case
     when c_dice < 25 then perform pg_temp.push(p_queue, c_partition, array['a' || p_step, 'b' || p_step]);
-    when c_dice < 30 then perform queen.log_timers_store_v1(array[p_queue], array[c_partition], '{1}', array[pg_temp.hash('t' || p_step)], '{t}');
+    when c_dice < 30 then perform queen.log_timers_store_v1(queen.segments_by_name_v1(array[p_queue], array[c_partition], '{1}', array[pg_temp.hash('t' || p_step)]), '{t}');
     when c_dice < 36 then perform pg_temp.pop(p_queue, 'w', 3, 2, c_group, p_mode => case c_group when 'g0' then 'all' else 'new' end);
     when c_dice < 52 then perform pg_temp.pop(p_queue, 'w', 99, 9, c_group, p_auto => true);
     when c_dice < 56 then perform pg_temp.expire(p_queue, c_group);

@@ -26,12 +26,12 @@ create function pg_temp.whole(p_queue text, p_partition text default 'p1001') re
                 then pg_temp.push(p_queue, p_partition, array[gen_random_uuid()::text]) like 'queued%' else false end $$;
 create function pg_temp.known(p_queue text) returns boolean language sql as $$
     select count(*) = 1 from queen.log_partition_v1(pg_temp.pid(p_queue, 'p1002')) as p,
-        queen.log_allocate_v1(array[p.id], '{1}', array[uuid_send(gen_random_uuid())], '{x}', gen_random_uuid(), '{0}',
-                              array[p.last_offset], array[p.last_created_at], array[p.last_created_at], p_limited => true) $$;
+        queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[p.id], '{1}', array[uuid_send(gen_random_uuid())]), '{0}',
+                              array[p.last_offset], array[p.last_created_at], array[p.last_created_at]), '{x}', gen_random_uuid(), p_limited => true) $$;
 create function pg_temp.refused(p_queue text) returns boolean language sql as $$
     select count(*) = 1 from queen.queue_room_look_v1(array[p_queue], '{1}', '{0}', '{}', '{}') $$;
 create function pg_temp.timer(p_queue text) returns void language sql as $$
-    select from queen.log_timers_store_v1(array[p_queue], '{p1003}', '{1}', array[uuid_send(gen_random_uuid())], '{x}') $$;
+    select from queen.log_timers_store_v1(queen.segments_by_name_v1(array[p_queue], '{p1003}', '{1}', array[uuid_send(gen_random_uuid())]), '{x}') $$;
 create function pg_temp.pass(p_time interval) returns void language sql as $$
     update queen.queue_sizes set counted_at = counted_at - p_time, shared_until = shared_until - p_time,
                                  expires_at = expires_at - p_time $$;

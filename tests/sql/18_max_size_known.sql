@@ -9,7 +9,7 @@ create function pg_temp.limited(p_queue text, p_size int) returns void language 
 create function pg_temp.allocate(p_ids uuid[], p_counts int[], p_request uuid default gen_random_uuid(), p_limited boolean default true)
 returns text language sql as $$
     select format($f$select coalesce(string_agg((%2$L::int[])[ordinal]::text, ' ' order by ordinal), 'none')
-                     from queen.log_allocate_v1(%1$L, %2$L, %3$L, %3$L, %4$L, %5$L, %6$L, %7$L, %7$L, p_limited => %8$L)$f$,
+                     from queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(%1$L, %2$L, %3$L), %5$L, %6$L, %7$L, %7$L), %3$L, %4$L, p_limited => %8$L)$f$,
                   p_ids, p_counts, array_agg(repeat('h', 16 * u.count)::bytea order by u.ord), p_request, array_agg(0),
                   array_agg(p.last_offset order by u.ord), array_agg(p.last_created_at order by u.ord), p_limited)
     from unnest(p_ids, p_counts) with ordinality as u (id, count, ord), queen.log_partition_v1(u.id) as p $$;

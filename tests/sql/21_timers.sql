@@ -63,7 +63,7 @@ select is(pg_temp.schedule('e', 0, 'new'), 'scheduled', 'one that is not');
 select is(pg_temp.schedule('f', 0, 'new'), 'scheduled', 'and the same once more');
 select is(pg_temp.fire(), 'q/Default:3 all:3', 'all three are fired');
 select is(pg_temp.stored() like '%|<d><e><f>', true, 'and stored');
-select is((select status from queen.log_push_multi_v1('{q}', '{Default}', '{1}', array[decode(md5('new'), 'hex')], '{-1}', '{x}', null, false)),
+select is((select status from queen.log_push_multi_v1(queen.segments_by_name_v1('{q}', '{Default}', '{1}', array[decode(md5('new'), 'hex')]), '{x}', null, false)),
           2, 'a later push with that id is a duplicate');
 
 -- the switches

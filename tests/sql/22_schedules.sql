@@ -15,7 +15,7 @@ create function public.fire() returns text language sql as $$
     from (select array_agg(1) as counts, array_agg(decode(md5(key), 'hex')) as hashes, array_agg(payload) as blobs, array_agg(queue) as queues,
                  array_agg(key) as keys, array_agg(version) as versions, array_agg(next_at) as ticks, array_agg(now() + interval '1 day') as nexts
           from public.seen) as s,
-         queen.schedules_fire_v1(s.counts, s.hashes, s.blobs, s.queues, s.keys, s.versions, s.ticks, s.nexts, '{}') as f $$;
+         queen.schedules_fire_v1(queen.segments_by_id_v1(null, s.counts, s.hashes), s.blobs, s.queues, s.keys, s.versions, s.ticks, s.nexts, '{}') as f $$;
 create procedure pg_temp.due() language plpgsql as $$
 begin
     perform put('k');

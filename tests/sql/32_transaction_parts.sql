@@ -6,15 +6,15 @@ select no_plan();
 -- The arguments of log_transaction_call_v3. Cases are written in JSON, so that they name each field.
 create type pg_temp.call as (
     request_id uuid, retry boolean, kv queen.kv_part, timers queen.timers_part, timer_blobs bytea[],
-    pushes queen.pushes_part, push_blobs bytea[], acks queen.acks_part, letters queen.letters_part,
-    positions jsonb, limits queen.limits_part
+    segments queen.segments, pushes queen.pushes_part, push_blobs bytea[], acks queen.acks_part,
+    letters queen.letters_part, positions jsonb, limits queen.limits_part
 );
 
 create function pg_temp.by_parts(c pg_temp.call) returns text language sql as $$
     select concat_ws(' ', state, error, detail, outcome)
     from queen.log_transaction_call_v3(
-        c.request_id, c.retry, c.kv, c.timers, c.timer_blobs, c.pushes, c.push_blobs, c.acks,
-        c.letters, c.positions, c.limits) $$;
+        c.request_id, c.retry, c.kv, c.timers, c.timer_blobs, c.segments, c.pushes, c.push_blobs,
+        c.acks, c.letters, c.positions, c.limits) $$;
 
 -- The answer to a call, which is rolled back.
 create function pg_temp.answer(p_call jsonb) returns text language plpgsql as $$
@@ -37,8 +37,8 @@ select format($$ {
     "timers": {"ops": ["schedule"], "queues": ["later"], "keys": ["k"], "partitions": ["p"],
                "delays_us": [1000000], "txns": ["t"], "message_ids": ["%1$s"], "hashes": [%3$s]},
     "timer_blobs": ["t"],
-    "pushes": {"queues": ["out"], "partitions": ["p"], "counts": [1], "hashes": [%3$s],
-               "verified": [-1], "expected_offsets": [1]},
+    "segments": {"queues": ["out"], "partitions": ["p"], "counts": [1], "hashes": [%3$s]},
+    "pushes": {"expected_offsets": [1]},
     "push_blobs": ["a"],
     "acks": {"leases": ["w"], "partition_ids": ["%2$s"], "groups": ["g"], "workers": ["w"],
              "batch_ends": [null], "batch_counts": [null], "hashes": [%3$s], "statuses": ["c"]},
@@ -52,7 +52,7 @@ from (values
     ('a failed precondition', '{kv,ops,0}',
      '{"op": "put", "ns": "n", "key": "k", "forever": true, "expect": 7, "required": true}',
      '^23514'),
-    ('a duplicate', '{pushes,hashes,0}', to_jsonb(pg_temp.hash('old')), '^QT001'),
+    ('a duplicate', '{segments,hashes,0}', to_jsonb(pg_temp.hash('old')), '^QT001'),
     ('another lease', '{acks,workers,0}', '"other"', '^QT002'),
     ('a dead letter without its message', '{acks,statuses,0}', '"d"', '^QT003'),
     ('a position in an unknown queue', '{positions}',

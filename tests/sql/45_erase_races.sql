@@ -21,8 +21,8 @@ select pg_temp.pop('q', 'w', p_partition => 'letter'), pg_temp.ack('q', 'w', 'm:
 
 select matches(pg_temp.behind_drop('trace', pg_temp.trace_sql('trace')), 'was erased', 'a trace is refused');
 select is(pg_temp.behind_drop('cycle', format(
-              $$select coalesce(error, 'stored') from queen.streams_cycle_v1(gen_random_uuid(), false, %L, %L, 'g', '{upsert}', '{k}', '{1}', '{null}',
-                    '{}', '{}', '{}', '{}', '{}', '{}', '{}', '{}', null, null, null, null, p_verified_at => null, p_unverified_at => null, p_suspect_segments => null, p_suspect_items => null, p_suspect_counts => null, p_suspect_offsets => null, p_tell => 0)$$,
+              $$select coalesce(error, 'stored') from queen.streams_cycle_v1(queen.segments_by_name_v1(
+                    '{}', '{}', '{}', '{}'), '{}', gen_random_uuid(), false, 0, %L, %L, 'g', '{upsert}', '{k}', '{1}', '{null}', null, null, null, null)$$,
               (select id from queen.stream_queries), pg_temp.pid('q', 'cycle'))),
           'partition not found', 'a stream cycle without an ack is refused');
 select is(pg_temp.behind_drop('letter', $$select pg_temp.file('q', 'w', 0, p_partition => 'letter')$$),

@@ -5,10 +5,10 @@ select no_plan();
 select pg_temp.hurry();
 
 create function pg_temp.push_all(p_id text, p_partitions int) returns void language sql as $$
-    select from (select array_agg('big'::text), array_agg('p' || n), array_agg(1), array_agg(pg_temp.hash(p_id)), array_agg(-1::bigint),
+    select from (select array_agg('big'::text), array_agg('p' || n), array_agg(1), array_agg(pg_temp.hash(p_id)),
                         array_agg(p_id::bytea)
-                 from generate_series(1, p_partitions) as n) as a (q, p, n, h, v, b),
-                queen.log_push_multi_v1(a.q, a.p, a.n, a.h, a.v, a.b, null, false) $$;
+                 from generate_series(1, p_partitions) as n) as a (q, p, n, h, b),
+                queen.log_push_multi_v1(queen.segments_by_name_v1(a.q, a.p, a.n, a.h), a.b, null, false) $$;
 create function pg_temp.predicted(p_group text, p_metadata boolean) returns text language sql as $$
     select concat_ws(' ', g ->> 'skippedIfRemoved', g ->> 'redeliveredIfRemoved', g ->> 'removalExact')
     from queen.why_queue_v1('big', '', '', 0, 0, p_metadata, p_by_cause => false, p_cause => '') as w, json_array_elements(w.entry::json -> 'groups') as g

@@ -97,8 +97,7 @@ select is((select count(*) from queen.log_dlq where partition_id = pg_temp.pid('
 -- Replay
 create function pg_temp.move(p_id uuid, p_queue text, p_partition text, p_request uuid default queen.uuid_v7_v1(), p_retry boolean default false)
 returns text language sql as $$
-    select concat_ws(' ', m.result, m.off) from queen.dlq_move_v2(p_id, p_queue, p_partition, pg_temp.hash('dlq:' || p_id), '\x01', p_request, p_retry,
-        null, null, null, null, null, null, null, null, null, gen_random_uuid()) as m $$;
+    select concat_ws(' ', m.result, m.off) from queen.dlq_move_v2(queen.segments_by_name_v1(array[p_queue], array[p_partition], '{1}', array[pg_temp.hash('dlq:' || p_id)]), array['\x01'::bytea], p_request, p_retry, p_id, gen_random_uuid()) as m $$;
 create temp table letter as select id from queen.log_dlq where partition_id = pg_temp.pid('q') and "offset" = 4;
 select is(pg_temp.move(id, 'q', 'p', '00000000-0000-7000-8000-0000000000aa'), 'moved 5', 'moved to the end') from letter;
 select is((select count(*) from queen.log_dlq d join letter using (id)), 0::bigint, 'and the row is gone');

@@ -26,11 +26,10 @@ end $$;
 create function pg_temp.replay(p_offset int) returns setof text language sql as $$
     select cmp_ok(pg_temp.rows_read(format(t.statement, md5(t.letter))), '<', t.most::numeric, t.what)
     from (values
-        ('one letter', 'a' || p_offset, 200, $q$select queen.dlq_move_v2(%1$L, 'q', 'p', pg_temp.hash(%1$L), '\x01', null, false,
-                                                     null, null, null, null, null, null, null, null, null, %1$L)$q$),
+        ('one letter', 'a' || p_offset, 200, $q$select queen.dlq_move_v2(queen.segments_by_name_v1(array['q'], array['p'], '{1}', array[pg_temp.hash(%1$L)]), array['\x01'::bytea], null, false, %1$L, %1$L)$q$),
         ('its sibling', 'b' || p_offset, 200, 'select queen.dlq_read_v2(%L, null, null)'),
-        ('a step', 'a' || p_offset + 1, 200, $q$select queen.dlq_step_v1('{%1$s}', 0, '{%1$s}', null, array[pg_temp.pid('q')], '{1}',
-                                                                              array[pg_temp.hash(%1$L)], array['\x01'::bytea])$q$),
+        ('a step', 'a' || p_offset + 1, 200, $q$select queen.dlq_step_v1(queen.segments_by_id_v1(null, '{1}',
+                                                                              array[pg_temp.hash(%1$L)]), array['\x01'::bytea], '{%1$s}', 0, '{%1$s}', null, array[pg_temp.pid('q')])$q$),
         ('a plan, which counts all matches', '', 2000 + 2 * (select count(*) from queen.log_dlq),
          $q$select queen.dlq_replay_plan_v2('q', '', '', null, null, '', 100, p_cause => '', p_start_at => null, p_each => false)$q$)) as t (what, letter, most, statement) $$;
 

@@ -48,7 +48,7 @@ insert into calls values
     ('a step of a purge', $$select queen.dlq_purge_v2('q', '', '', null, null, '', 50, p_cause => '')$$, 50),
     ('a purge by reason', $$select queen.dlq_purge_v2('q', '', '', null, null, 'rare', 100, p_cause => '')$$, 60),
     ('a step of a replay',
-     format($$select queen.dlq_step_v1(a.ids, 0, a.ids, null, array[%L::uuid], '{50}', array[repeat('h', 800)::bytea], array['\x01'::bytea])::int
+     format($$select queen.dlq_step_v1(queen.segments_by_id_v1(null, '{50}', array[repeat('h', 800)::bytea]), array['\x01'::bytea], a.ids, 0, a.ids, null, array[%L::uuid])::int
               from (select array_agg(md5('qp' || n)::uuid) as ids from generate_series(1001, 1050) as n) as a$$, pg_temp.pid('q')), 1),
     ('a dead letter by id', $$select count(*) from queen.dlq_read_v2(md5('qp1001')::uuid, null, null)$$, 1),
     ('a dead letter by address', format($$select count(*) from queen.dlq_read_v2(null, %L, 't1001')$$, pg_temp.pid('q')), 1),

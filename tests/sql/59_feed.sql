@@ -14,8 +14,8 @@ declare
     v_pushed record;
 begin
     for v_pushed in
-        select * from queen.log_push_multi_v1(array_fill(pg_temp.queue(p_tenant), array[c_count]), p_partitions, array_fill(1, array[c_count]),
-            array_fill(uuid_send(c_id), array[c_count]), array_fill(-1::bigint, array[c_count]), array_fill('x'::bytea, array[c_count]), c_id, false)
+        select * from queen.log_push_multi_v1(queen.segments_by_name_v1(array_fill(pg_temp.queue(p_tenant), array[c_count]), p_partitions, array_fill(1, array[c_count]),
+            array_fill(uuid_send(c_id), array[c_count])), array_fill('x'::bytea, array[c_count]), c_id, false)
     loop
         update queen.log_segments set created_at = now() - interval '1 hour' + p_stamps[v_pushed.ordinal] * interval '1 s'
         where partition_id = v_pushed.partition_id and base_offset = v_pushed.base_offset and p_stamps is not null;

@@ -38,10 +38,9 @@ begin
            coalesce(array_agg(split_part(s, ':', 2)::bytea order by n), '{}')
     into v_queues, v_partitions, v_counts, v_hashes, v_blobs
     from string_to_table(p_sends, ' ') with ordinality as t (s, n);
-    for r in select * from queen.streams_cycle_v1(p_request, p_retry, p_query, p_partition, p_group, v_types, v_keys, v_values, v_ends,
-                 v_queues, v_partitions, v_counts, v_hashes, array_fill(-1::bigint, array[cardinality(v_queues)]), v_blobs,
-                 array_fill(0::bigint, array[cardinality(v_queues)]), array_fill(null::uuid, array[cardinality(v_queues)]),
-                 p_ok, p_lease, p_count, p_release, p_verified_at => null, p_unverified_at => null, p_suspect_segments => null, p_suspect_items => null, p_suspect_counts => null, p_suspect_offsets => null, p_tell => 0)
+    for r in select * from queen.streams_cycle_v1(queen.segments_by_name_v1(
+                 v_queues, v_partitions, v_counts, v_hashes), v_blobs, p_request, p_retry, 0, p_query, p_partition, p_group, v_types, v_keys, v_values, v_ends,
+                 p_ok, p_lease, p_count, p_release)
     loop
         if r.ordinal is not null then
             v_out := v_out || r.ordinal || case r.status when 1 then '@' || r.base_offset

@@ -29,7 +29,7 @@ create function pg_temp.judge(p_group_id bigint) returns void language sql as $$
     select from (
         select array_agg(partition_id) as ids, array_agg(batch_end) as ends, array_agg(take) as takes, sum(take)::int as judged
         from queen.reader_claim_v1(p_group_id, 'lease', 10, 1000, 500, 1 << 20, 0) where partition_id is not null) as claim,
-        queen.reader_commit_v1('{}', '{}', '{}', '{}', '{}', '{}', null, false, null, null, null, null, null, null, null, null, 0,
+        queen.reader_commit_v1(queen.segments_by_name_v1('{}', '{}', '{}', '{}'), '{}', null, false, 0,
                                p_group_id, 'lease', claim.ids, claim.ends, claim.takes, 0, claim.judged, 0, p_condition_version => null) $$;
 
 create function pg_temp.add_idle(p_prefix text, p_count int) returns void language plpgsql as $$

@@ -102,7 +102,7 @@ select is(pg_temp.rows($$select partitions, total, pending, dead from queen.queu
 create temp table last as select p.* from queen.log_partition_v1(pg_temp.pid('big', 'p2600')) as p;
 select ok((queen.queue_delete_v2('big', null, null, null, p_force => false)).existed);
 select is((select count(*) from queen.log_catalog where queue_id = (select queue_id from last)), 1600::bigint, 'a deletion leaves the partitions to the keeper');
-select is((select count(*) from last, queen.log_allocate_v1(array[id], '{1}', array[pg_temp.hash('x')], '{x}', null, '{0}', array[last_offset], array[last_created_at])),
+select is((select count(*) from last, queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[id], '{1}', array[pg_temp.hash('x')]), '{0}', array[last_offset], array[last_created_at]), '{x}', null)),
           0::bigint, 'they take no push by id');
 select is((select queen.scope_owns_v1(id) from last), false, 'and belong to nobody');
 select is(pg_temp.push('big', 'p2600', '{again}'), 'queued 0', 'the name starts anew');

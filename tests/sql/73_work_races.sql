@@ -40,7 +40,7 @@ end $$;
 select is(pg_temp.race(o, c.sql, c.consumer_group), c.delivered, c.name || ', ' || o)
 from unnest('{AaBb,ABab,ABba,BAab,BAba,BbAa}'::text[]) as o,
      (values ('a push', $$select pg_temp.push(%L, 'p', '{new}')$$, 'g', '1 p:new'),
-             ('a push by id', $$select count(*)::text from queen.log_allocate_v1(queen.log_partitions_lock_v1(array[pg_temp.pid(%L)], true), '{1}', array[pg_temp.hash('new')], '{new}', null)$$, 'g', '1 p:new'),
+             ('a push by id', $$select count(*)::text from queen.log_allocate_v1(queen.segments_by_id_v1(queen.log_partitions_lock_v1(array[pg_temp.pid(%L)], true), '{1}', array[pg_temp.hash('new')]), '{new}', null)$$, 'g', '1 p:new'),
              ('a seek back', $$select (queen.group_seek_v2('g', %L, null, false, '1970-01-01Z', p_ids => '', p_offset => null)).cursors::text$$, 'g', '1 p:old'),
              ('a position', $$select queen.positions_apply_v1(jsonb_build_array(jsonb_build_object('queue', %L, 'partition', 'p', 'group', 'g', 'offset', 0)), p_leases => '{}')::text$$, 'g', '1 p:old'),
              ('a new group', $$select pg_temp.pop(%L, 'w', p_group => 'h', p_partition => 'none')$$, 'h', '1 p:old')) as c (name, sql, consumer_group, delivered);

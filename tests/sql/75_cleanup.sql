@@ -39,7 +39,7 @@ select pg_temp.upkeep();
 select is(pg_temp.figures('small') || ', ' || pg_temp.figures('large'), '1 1, 0 0', 'also after the cleanup');
 
 select pg_temp.pop('q', 'w'), pg_temp.push_wide('q', 400), pg_temp.pop('q', 'w', 1, 1, 'g', 'p1001') \g /dev/null
-select queen.log_allocate_v1(array[id], '{1}', array[pg_temp.hash('m' || n)], array[('m' || n)::bytea], null)
+select queen.log_allocate_v1(queen.segments_by_id_v1(array[id], '{1}', array[pg_temp.hash('m' || n)]), array[('m' || n)::bytea], null)
 from pg_temp.pid('q', 'p1400') as id, generate_series(1, 1600) as n \g /dev/null
 select is(pg_temp.clear('q'), '(2000,,2000)', 'a clear counts all messages in its only step');
 select is(pg_temp.figures('q'), '0 0', 'none is pending');

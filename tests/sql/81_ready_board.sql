@@ -65,9 +65,9 @@ create function pg_temp.push_lease(p_queue text, p_ids text[], p_worker text, p_
     select coalesce((select 'queued ' || l.base_offset || coalesce(', ' || l.queue || '/' || l.partition || ':' || pg_temp.served(l.blob, l.start_idx, l.take)
                                                                    || case when l.more then '...' else '' end || ' for ' || l.lease_seconds
                                                                    || ' s, attempt ' || l.attempt || ', to ' || l.batch_end, '')
-                     from queen.log_partitions p, queen.log_push_lease_v1(array[p.id], array[cardinality(p_ids)],
-                         array[(select string_agg(pg_temp.hash(i), ''::bytea) from unnest(p_ids) i)], array[array_to_string(p_ids, ',')::bytea], null,
-                         array[0::bigint], array[p.last_offset - p_behind], array[p.last_created_at], array[now()],
+                     from queen.log_partitions p, queen.log_push_lease_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[p.id], array[cardinality(p_ids)],
+                         array[(select string_agg(pg_temp.hash(i), ''::bytea) from unnest(p_ids) i)]),
+                         array[0::bigint], array[p.last_offset - p_behind], array[p.last_created_at], array[now()]), array[array_to_string(p_ids, ',')::bytea], null,
                          array[p_group], array[p_budget], '{0}', array[p_worker]) as l
                      where p.id = pg_temp.pid(p_queue)), 'refused') $$;
 select pg_temp.push('h', 'p', '{a}');

@@ -36,8 +36,8 @@ begin
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', p_queues => null)$q$),
         ('newest', $q$queen.log_pop_serve_newest_v1('{1}', array[$2], '{g}', '{0}', '{w}', '{f}', p_most_bytes => null, p_cut_bytes => null)$q$),
         ('ack', $q$pg_temp.after_ack($1, $2) as r where r is not null$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p', true, null, p_ids => '', p_offset => null)).cursors::int],
-            pg_temp.hashes('{b}'), '{b}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}')
+        ('push', $q$queen.log_push_lease_v1(queen.segments_by_id_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p', true, null, p_ids => '', p_offset => null)).cursors::int],
+            pg_temp.hashes('{b}')), '{b}', gen_random_uuid(), '{g}', '{1}', '{0}', '{w}')
             where take > 0$q$)
     loop
         execute 'select count(*) from ' || v_path.column2 into v_count

@@ -41,8 +41,8 @@ begin
         ('batch', $q$queen.log_pop_batch_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('one', $q$queen.log_pop_one_v1('{1}', array[$2], '{g}', '{1}', '{0}', '{w}', '{f}', array[$1])$q$),
         ('serve', $q$queen.log_pop_serve_v1('{1}', array[$2], '{g}', '{9}', '{0}', '{w}', '{f}', array[$1])$q$),
-        ('push', $q$queen.log_push_lease_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null, p_ids => '', p_offset => null)).cursors::int],
-            pg_temp.hashes('{f}'), '{f}', gen_random_uuid(), null, null, null, null, '{g}', '{1}', '{0}', '{w}') where take > 0$q$)
+        ('push', $q$queen.log_push_lease_v1(queen.segments_by_id_v1(array[$2], array[(queen.group_seek_v2('g', $1, 'p1', true, null, p_ids => '', p_offset => null)).cursors::int],
+            pg_temp.hashes('{f}')), '{f}', gen_random_uuid(), '{g}', '{1}', '{0}', '{w}') where take > 0$q$)
     loop
         v_queue := p_prefix || v_path.column1;
         perform pg_temp.fill(v_queue, 2, jsonb_build_object('namespace', v_queue));
@@ -163,8 +163,7 @@ declare
     v_costs bigint[];
 begin
     perform pg_temp.configure(p_queue, '{"maxConcurrency": 2}' || pg_temp.rate(1000));
-    perform queen.log_push_multi_v1(array_agg(p_queue), array_agg('p' || i), array_agg(1), array_agg(pg_temp.hash('a')),
-                                    array_agg(-1::bigint), array_agg('a'::bytea), queen.uuid_v7_v1(), false)
+    perform queen.log_push_multi_v1(queen.segments_by_name_v1(array_agg(p_queue), array_agg('p' || i), array_agg(1), array_agg(pg_temp.hash('a'))), array_agg('a'::bytea), queen.uuid_v7_v1(), false)
     from generate_series(1, p_partitions) as i;
     update queen.queues set capped_at = capped_at - interval '1 minute' where name = p_queue;
     execute c_pop;

@@ -6,9 +6,8 @@ select no_plan();
 create function pg_temp.push_lease(p_queue text, p_partition text, p_ids text[], p_group text, p_jobs int default 1,
     out served text, out retry_after_ms int) language sql as $$
     select pg_temp.served(l.blob, l.start_idx, l.take), l.retry_after_ms
-    from queen.log_push_lease_v1(array[pg_temp.pid(p_queue, p_partition)], array[cardinality(p_ids)],
-        array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)], array[array_to_string(p_ids, ',')::bytea], null,
-        null, null, null, null, array[p_group], '{1000}', '{600}', '{w}', '{batch}', array[p_jobs]) as l $$;
+    from queen.log_push_lease_v1(queen.segments_by_id_v1(array[pg_temp.pid(p_queue, p_partition)], array[cardinality(p_ids)],
+        array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)]), array[array_to_string(p_ids, ',')::bytea], null, array[p_group], '{1000}', '{600}', '{w}', '{batch}', array[p_jobs]) as l $$;
 create function pg_temp.search(p_queue text, p_group text, p_short boolean default false,
     out served text, out retry_after_ms int) language sql as $$
     select string_agg(pg_temp.served(blob, start_idx, take), ','), max(retry_after_ms)
@@ -99,8 +98,8 @@ select pg_temp.push('gap', 'p', '{a}') \g /dev/null
 select last_created_at as known_at from queen.log_partition_v1(pg_temp.pid('gap')) \gset
 select pg_temp.push('gap', 'p', '{b}'), pg_temp.push('gap', 'p', '{c}') \g /dev/null
 create function pg_temp.told(p_id text, p_at timestamptz, p_tell int, p_from bigint default 0) returns bytea language sql as $$
-    select coalesce(told, '') from queen.log_allocate_v1(array[pg_temp.pid('gap')], '{1}', array[pg_temp.hash(p_id)], array[p_id::bytea], null,
-                                                         array[p_from], '{0}', array[p_at], array[now()], p_tell) $$;
+    select coalesce(told, '') from queen.log_allocate_v1(pg_temp.with_vouch(queen.segments_by_id_v1(array[pg_temp.pid('gap')], '{1}', array[pg_temp.hash(p_id)]),
+                                                         array[p_from], '{0}', array[p_at], array[now()]), array[p_id::bytea], null, p_tell) $$;
 select is(pg_temp.told('c', :'known_at', 10), null, 'a duplicate among the unknown messages is not stored');
 select is(pg_temp.told('d', :'known_at', 1), null, 'nor is anything if they are too many');
 select is(pg_temp.told('d', now(), 10), null, 'or if the log is another one');

@@ -6,12 +6,12 @@ select no_plan();
 create function pg_temp.burst(p_queue text, p_ids text[], p_jobs int[], p_spare int default 0,
                               p_bytes int default 1000000, p_group text default 'g') returns text language sql as $$
     select string_agg(format('%s:%s/%s', l.call, pg_temp.served(l.blob, l.start_idx, l.take), l.retry_after_ms), ' ')
-    from (select array[cardinality(p_jobs)] as n) as x, queen.log_push_lease_v1(
+    from (select array[cardinality(p_jobs)] as n) as x, queen.log_push_lease_v1(queen.segments_by_id_v1(
         array[pg_temp.pid(p_queue, '__QUEEN_JOBS__')], array[cardinality(p_ids)],
-        array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)],
-        array[array_to_string(p_ids, ',')::bytea], null, null, null, null, null, array_fill(p_group, n), p_jobs,
+        array[(select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i)]),
+        array[array_to_string(p_ids, ',')::bytea], null, array_fill(p_group, n), p_jobs,
         array_fill(600, n), array(select 'w' || generate_subscripts(p_jobs, 1)), null, p_jobs,
-        p_segments => array_fill(1, n), p_spare => array_fill(p_spare, n), p_most_bytes => p_bytes) as l
+        p_awaited => array_fill(1, n), p_spare => array_fill(p_spare, n), p_most_bytes => p_bytes) as l
     where l.call is not null $$;
 create function pg_temp.make(p_queue text, p_options jsonb default '{}') returns void language plpgsql as $$
 begin
@@ -51,11 +51,11 @@ select pg_temp.make('left'), pg_temp.make('right'), pg_temp.pop('right', 'w', p_
 select is(string_agg(concat_ws(':', l.call, l.queue, l.lease_seconds, pg_temp.served(l.blob, l.start_idx, l.take)), ' '
                      order by l.call),
           '1:right:100:b 2:events:200:c,d 3:left:300:a', 'each call of a push to several queues gets its own segment')
-from queen.log_push_lease_v1(
+from queen.log_push_lease_v1(queen.segments_by_id_v1(
     array[pg_temp.pid('left', '__QUEEN_JOBS__'), pg_temp.pid('right', '__QUEEN_JOBS__'), pg_temp.pid('events', 'p')],
-    '{1,1,2}', array[pg_temp.hash('a'), pg_temp.hash('b'), pg_temp.hash('c') || pg_temp.hash('d')], '{a,b,"c,d"}',
-    null, null, null, null, null, p_groups => '{h,e,g}', p_budgets => '{1,2,1}', p_lease_seconds => '{100,200,300}',
-    p_workers => '{x,y,z}', p_jobs => '{1,1,1}', p_segments => '{2,3,1}', p_spare => '{0,0,0}') as l;
+    '{1,1,2}', array[pg_temp.hash('a'), pg_temp.hash('b'), pg_temp.hash('c') || pg_temp.hash('d')]), '{a,b,"c,d"}',
+    null, p_groups => '{h,e,g}', p_budgets => '{1,2,1}', p_lease_seconds => '{100,200,300}',
+    p_workers => '{x,y,z}', p_jobs => '{1,1,1}', p_awaited => '{2,3,1}', p_spare => '{0,0,0}') as l;
 select is(array[(select worker_id from queen.log_jobs where partition_id = pg_temp.pid('right', '__QUEEN_JOBS__')),
                 (select worker_id from queen.log_cursor_v1(pg_temp.pid('events', 'p'), 'e')),
                 (select worker_id from queen.log_jobs where partition_id = pg_temp.pid('left', '__QUEEN_JOBS__'))],

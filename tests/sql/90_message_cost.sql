@@ -31,7 +31,7 @@ create function pg_temp.message(p_queue text, p_partition text, out read int, ou
     join queen.queues q on q.id = p.queue_id,
     lateral (select array[pg_temp.hash(p.last_offset::text)]) as m (hashes),
     pg_temp.cost(
-        format($f$select take = 1 from queen.log_push_lease_v1('{%s}', '{1}', %L, '{x}', null, '{0}', '{%s}', %L, %4$L,
+        format($f$select take = 1 from queen.log_push_lease_v1(pg_temp.with_vouch(queen.segments_by_id_v1('{%s}', '{1}', %L), '{0}', '{%s}', %L, %4$L), '{x}', null,
                       '{g}', '{1}', '{600}', '{w}', '{batch}', '{1}', p_limited => %L)$f$,
                p.id, m.hashes, case when q.dedup_window_seconds = 0 then -1 else p.last_offset end,
                array[p.last_created_at], q.max_size > 0),
@@ -72,8 +72,7 @@ from plain p,
 -- Delayed pushes
 create function pg_temp.delay(p_id uuid default gen_random_uuid()) returns boolean language sql as $$
     select count(*) = 1
-    from queen.log_push_delayed_v1('{later}', '{p}', '{0}', '{""}', '{-1}', '{""}', p_id, null, null, null, null,
-        null, null, null, null, 0, '{push}', '{later}', array[p_id::text], '{p}', '{1}', array[p_id::text::bytea],
+    from queen.log_push_delayed_v1(queen.segments_by_name_v1('{later}', '{p}', '{0}', '{""}'), '{""}', p_id, 0, '{push}', '{later}', array[p_id::text], '{p}', '{1}', array[p_id::text::bytea],
         array[p_id], array[pg_temp.hash(p_id::text)], '{x}', true, p_timer_flows => null) $$;
 select pg_temp.push('later', 'p', '{first}'), count(pg_temp.delay()) from generate_series(1, 49) \g /dev/null
 select ok(read <= 5 and written = 1, format('a delayed push beside 49 others reads %s rows, writes %s', read, written))
@@ -88,8 +87,7 @@ select cmp_ok(read, '<=', 8 * 50, 'a drain reads a few rows for each message')
 from pg_temp.cost($$
     select s.status = 1 and cardinality(o.ids) = 50
     from (select array_agg(id), string_agg(pg_temp.hash(id::text), '') from queen.outbox_read_v1(p_most_rows => 1000, p_most_bytes => 8 << 20)) o (ids, hashes),
-         queen.outbox_store_v1('{later}', '{p}', '{50}', array[o.hashes], '{-1}', '{x}', null, false, null, null, null,
-                               null, null, null, null, null, 0, o.ids, '{}', p_spread_to => null) as s$$);
+         queen.outbox_store_v1(queen.segments_by_name_v1('{later}', '{p}', '{50}', array[o.hashes]), '{x}', null, false, 0, o.ids, '{}', p_spread_to => null) as s$$);
 
 select * from finish();
 rollback;

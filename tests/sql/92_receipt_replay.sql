@@ -30,8 +30,8 @@ from unnest('{10,5000}'::int[]) as size;
 
 -- Replays the first dead letter to its group, and the second to all groups.
 create function pg_temp.step(p_first text, p_second text) returns boolean language sql as $$
-    select queen.dlq_step_v1(ids, 1, ids, '{a,b}', array_fill(pg_temp.pid('q'), '{2}'), '{1,1}',
-                             array[pg_temp.hash('a'), pg_temp.hash('b')], '{a,b}')
+    select queen.dlq_step_v1(queen.segments_by_id_v1(null, '{1,1}',
+                             array[pg_temp.hash('a'), pg_temp.hash('b')]), '{a,b}', ids, 1, ids, '{a,b}', array_fill(pg_temp.pid('q'), '{2}'))
     from (values (array[md5(p_first), md5(p_second)]::uuid[])) as v (ids) $$;
 
 select throws_like($$select pg_temp.step('9000', '1')$$, '%has a receipt%');

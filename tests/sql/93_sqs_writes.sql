@@ -6,11 +6,11 @@ select no_plan();
 -- One segment. Each id is also its key. Answers 'stored@0 stored@1', or 'duplicate@5' and the like.
 create function pg_temp.fifo(p_queue text, p_ids text[]) returns text language sql as $$
     select string_agg(s.outcome || coalesce('@' || s."offset", ''), ' ' order by s.place)
-    from queen.sqs_fifo_send_v1(array[cardinality(p_ids)], array[(select string_agg(pg_temp.hash(id), '') from unnest(p_ids) as id)],
-                                array[convert_to(array_to_string(p_ids, ','), 'UTF8')], array[p_queue], '{p}', pg_temp.hashes(p_ids),
+    from queen.sqs_fifo_send_v1(queen.segments_by_name_v1(array[p_queue], '{p}', array[cardinality(p_ids)], array[(select string_agg(pg_temp.hash(id), '') from unnest(p_ids) as id)]),
+                                array[convert_to(array_to_string(p_ids, ','), 'UTF8')], pg_temp.hashes(p_ids),
                                 array(select gen_random_uuid() from unnest(p_ids))) as s $$;
 create function pg_temp.move(p_target text, p_lease text, p_id text default 'a', p_offset bigint default 0) returns text language sql as $$
-    select outcome from queen.sqs_redrive_v1('{1}', array[pg_temp.hash(p_id)], array[convert_to(p_id, 'UTF8')], p_target, 'p',
+    select outcome from queen.sqs_redrive_v1(queen.segments_by_id_v1(null, '{1}', array[pg_temp.hash(p_id)]), array[convert_to(p_id, 'UTF8')], p_target, 'p',
                                              pg_temp.pid('source'), p_offset, p_lease) $$;
 
 select is(pg_temp.fifo('source', '{a}'), 'missing', 'a send creates no queue');

@@ -47,7 +47,7 @@ begin
     insert into queen.log_dlq (id, partition_id, consumer_group, "offset", payload, error)
     values (c_id, pg_temp.jobs(p_queue), 'g', 0, 'x', 'broke');
     perform queen.log_retention_cut_v1(pg_temp.jobs(p_queue), 'infinity', null, 100);
-    perform queen.dlq_retry_step_v1(array[c_id], null, '{1}', array[pg_temp.hash('x')], '{x}');
+    perform queen.dlq_retry_step_v1(queen.segments_by_id_v1(null, '{1}', array[pg_temp.hash('x')]), '{x}', array[c_id], null);
 end $$;
 select pg_temp.replay('acked'), pg_temp.replay('cleared') \g /dev/null
 select is(pg_temp.states('acked1'), 'open', 'a replay opens a job whose message is gone');
@@ -135,9 +135,9 @@ select is(pg_temp.states('late1'), null, 'and with a late success');
 \o /dev/null
 select queen.push_flow('q', '1', '{"key": "chain1", "after": "ended"}', 'first');
 select pg_temp.add('q', 'chain', 1, 1, '{"after": "ended"}'), pg_temp.rounds();
-select queen.outbox_delay_v2('{q}', array[queen.job_partition_name_v1()], '{0}', array[pg_temp.hash('first')], '{-1}',
-                             '{""}', gen_random_uuid(), null, null, null, null, null, null, null, null, 0,
-                             array[pg_temp.hash('first')], '{x}', array(select id from queen.outbox));
+select queen.outbox_delay_v2(queen.segments_by_name_v1('{q}', array[queen.job_partition_name_v1()], '{0}', array[pg_temp.hash('first')]),
+                             '{""}', gen_random_uuid(), 0, queen.segments_by_id_v1(null, '{1}',
+                             array[pg_temp.hash('first')]), '{x}', array(select id from queen.outbox));
 select pg_temp.rounds();
 \o
 select is(array(select timer_key::text from queen.flow_jobs where key = 'chain1' and state = 'open'), '{first}',

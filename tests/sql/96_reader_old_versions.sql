@@ -12,7 +12,7 @@ create function pg_temp.judge() returns void language sql as $$
         lateral (
             select array_agg(partition_id) as ids, array_agg(batch_end) as ends, array_agg(take) as takes, sum(take)::int as judged
             from queen.reader_claim_v1(place.id, 'lease', 10, 1000, 500, 1 << 20, 0) where partition_id is not null) as claim,
-        queen.reader_commit_v1('{}', '{}', '{}', '{}', '{}', '{}', null, false, null, null, null, null, null, null, null, null, 0,
+        queen.reader_commit_v1(queen.segments_by_name_v1('{}', '{}', '{}', '{}'), '{}', null, false, 0,
                                place.id, 'lease', claim.ids, claim.ends, claim.takes, 0, claim.judged, 0, p_condition_version => null) $$;
 
 create procedure pg_temp.batches(p_count int) language plpgsql as $$

@@ -15,11 +15,11 @@ static constexpr int US_PER_S = 1000000;
 
 PG_STATEMENT(delay_statement, "push_delayed",
              "select " STORE_COLUMNS ", timer_status, txn, postpones"
-             " from queen.log_push_delayed_v1(" STORE_PROBE_ARGS ","
-             " p_timer_ops => $18, p_timer_queues => $19, p_timer_keys => $20,"
-             " p_timer_partitions => $21, p_timer_delays_us => $22, p_timer_txns => $23,"
-             " p_timer_ids => $24, p_timer_hashes => $25, p_timer_blobs => $26,"
-             " p_new_ids => $27, p_timer_flows => $28::jsonb)",
+             " from queen.log_push_delayed_v1($1, $2, $3, $5,"
+             " p_timer_ops => $6, p_timer_queues => $7, p_timer_keys => $8,"
+             " p_timer_partitions => $9, p_timer_delays_us => $10, p_timer_txns => $11,"
+             " p_timer_ids => $12, p_timer_hashes => $13, p_timer_blobs => $14,"
+             " p_new_ids => $15, p_timer_flows => $16::jsonb)",
              STORE_TYPES, TIMER_PARAM_TYPES, PG_BOOL, PG_TEXT);
 enum { DELAY_STATUS = STORE_COLUMN_COUNT, DELAY_FIRST_ID, DELAY_POSTPONES };
 

@@ -15,23 +15,23 @@
 enum { AWAY_LOOK_MS = 50 }; /* while there is no connection */
 
 PG_STATEMENT(push_statement, "push",
-             "select " STORE_COLUMNS " from queen.log_push_multi_v1(" STORE_TELL_ARGS ","
+             "select " STORE_COLUMNS " from queen.log_push_multi_v1($1, $2, $3, $4, $5,"
              " p_unlimited => true)",
              STORE_TYPES);
 
 /* For segments that need no search. */
 PG_STATEMENT(known_statement, "push_known",
              "select ordinal, base_offset, created_at, told"
-             " from queen.log_allocate_v1(" STORE_KNOWN_ARGS ", p_tell => $10, p_limited => $11)",
-             STORE_KNOWN_TYPES, PG_INT4, PG_BOOL);
+             " from queen.log_allocate_v1($1, $2, $3, p_tell => $4, p_limited => $5)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID, PG_INT4, PG_BOOL);
 enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
 PG_STATEMENT(lease_statement, "push_lease",
              "select " POP_HANDOVER_COLUMNS ", told"
-             " from queen.log_push_lease_v1(" STORE_KNOWN_ARGS ","
-             " p_tell => $10, " POP_HANDOVER_ARGS ", p_limited => $23)",
-             STORE_KNOWN_TYPES, PG_INT4, POP_HANDOVER_TYPES, PG_BOOL);
+             " from queen.log_push_lease_v1($1, $2, $3,"
+             " p_tell => $4, " POP_HANDOVER_ARGS ", p_limited => $17)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID, PG_INT4, POP_HANDOVER_TYPES, PG_BOOL);
 
 /* For limited segments whose answer was lost. */
 PG_STATEMENT(outcome_statement, "push_outcome",
@@ -155,7 +155,8 @@ static void push_flush_build(struct pg_job *job, struct pg_params *params)
         return;
     }
     if (flush->kind != FLUSH_SEARCH) {
-        store_bind_known(store, views, flush->count, &flush->request_id, params);
+        store_bind_segments(store, views, flush->count, STORE_VOUCHES, params);
+        pg_param_uuid(params, &flush->request_id);
         pg_param_int4(params, push_fusion_expects_gaps(flush->w) ? STORE_TELL_MAX : 0);
         if (flush->handover != NULL)
             pop_handover_bind(flush->handover, params);

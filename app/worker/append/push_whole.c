@@ -11,10 +11,10 @@
 #include "worker/wait/wake.h"
 
 PG_STATEMENT(whole_statement, "push_limited",
-             "select " STORE_COLUMNS " from queen.log_push_limited_v1(" STORE_TELL_ARGS ","
-             " p_limit_queues => $18, p_limit_counts => $19, p_limit_requests => $20,"
-             " p_limit_acked_by => $21, p_expected => $22, p_expected_ids => $23,"
-             " p_previous_offsets => $24, p_previous_ts => $25)",
+             "select " STORE_COLUMNS " from queen.log_push_limited_v1($1, $2, $3, $4, $5,"
+             " p_limit_queues => $6, p_limit_counts => $7, p_limit_requests => $8,"
+             " p_limit_acked_by => $9, p_expected => $10, p_expected_ids => $11,"
+             " p_previous_offsets => $12, p_previous_ts => $13)",
              STORE_TYPES, PUSH_ROOM_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_INT8_ARRAY,
              PG_TIMESTAMPTZ_ARRAY);
 

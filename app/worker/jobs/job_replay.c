@@ -15,9 +15,8 @@ PG_STATEMENT(letters_statement, "job_letters",
 enum { LETTERS_PARTITION = LETTER_COLUMNS, LETTERS_OFFSET, LETTERS_BEFORE, LETTERS_HELD };
 
 PG_STATEMENT(store_statement, "job_replay",
-             "select queen.dlq_retry_step_v1(" STORE_FRAMES_ARGS ","
-             " p_ids => $4, p_txns => null)",
-             STORE_FRAMES_TYPES, PG_UUID_ARRAY);
+             "select queen.dlq_retry_step_v1($1, $2, p_ids => $3, p_txns => null)", PG_COMPOSITE,
+             PG_BYTEA_ARRAY, PG_UUID_ARRAY);
 
 struct job_replay {
     struct job_call *call;
@@ -61,7 +60,8 @@ static void letters_build(struct pg_job *job, struct pg_params *params)
 static void store_build(struct pg_job *job, struct pg_params *params)
 {
     const struct job_replay *replay = replay_of(TABLE_OWNER(job, struct admin_call, pg.job));
-    store_bind_frames(push_store(replay->call->admin.w), replay->segments, replay->count, params);
+    store_bind_segments(push_store(replay->call->admin.w), replay->segments, replay->count,
+                        STORE_FRAMES_ONLY, params);
     PG_ARRAY(params, PG_UUID, replay->count, &replay->ids[i]);
 }
 

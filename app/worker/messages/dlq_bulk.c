@@ -36,10 +36,10 @@ enum {
 };
 
 PG_STATEMENT(step_statement, "dlq_replay_step",
-             "select queen.dlq_step_v1(" STORE_FRAMES_ARGS ", p_partition_ids => $4, p_ids => $5,"
-             " p_message_ids => $6, p_txns => $7, p_retries => $8)",
-             STORE_FRAMES_TYPES, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY,
-             PG_INT4);
+             "select queen.dlq_step_v1($1, $2, p_partition_ids => $3, p_ids => $4,"
+             " p_message_ids => $5, p_txns => $6, p_retries => $7)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY, PG_UUID_ARRAY,
+             PG_BYTEA_ARRAY, PG_INT4);
 
 /* How a copy is delivered. A step lists its copies in this order. */
 enum copy_kind {
@@ -121,7 +121,8 @@ static void plan_build(struct pg_job *job, struct pg_params *params)
 static void step_build(struct pg_job *job, struct pg_params *params)
 {
     const struct bulk *bulk = TABLE_OWNER(job, struct bulk, admin.pg.job);
-    store_bind_frames(push_store(bulk->admin.w), bulk->segments, bulk->segment_count, params);
+    store_bind_segments(push_store(bulk->admin.w), bulk->segments, bulk->segment_count,
+                        STORE_FRAMES_ONLY, params);
     PG_ARRAY(params, PG_UUID, bulk->segment_count, &bulk->partition_ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->letter_count, &bulk->ids[i]);
     PG_ARRAY(params, PG_UUID, bulk->copy_count, &bulk->copies[i].id);

@@ -30,9 +30,10 @@ PG_STATEMENT(read_statement, "dlq_read",
              PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
 PG_STATEMENT(move_statement, "dlq_move",
-             "select result, off, letter_id, message_id, queen.dlq_receivers_v1($15[1], $20),"
-             " queen.dlq_replay_warning_v1($15[1])"
-             " from queen.dlq_move_v2(" STORE_SINGLE_ARGS ", p_id => $18, p_message_id => $19)",
+             "select result, off, letter_id, message_id,"
+             " queen.dlq_receivers_v1(($1::queen.segments).queues[1], $8),"
+             " queen.dlq_replay_warning_v1(($1::queen.segments).queues[1])"
+             " from queen.dlq_move_v2($1, $2, $3, $4, p_id => $6, p_message_id => $7)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT);
 
 enum {

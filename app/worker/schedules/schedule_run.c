@@ -18,10 +18,11 @@
 #include "worker/wait/wake.h"
 
 /* The push takes its queue from the hold, so it runs after it, and only if the schedule is held. */
+/* The push refers to `held`, so that it runs only once the schedule is held. */
 PG_STATEMENT(push_statement, "schedule_run",
-             "select " STORE_COLUMNS " from queen.schedule_hold_v1($15[1], $18, $19) as held,"
-             " queen.log_push_multi_v1(" STORE_FRAMES_ARGS ", " STORE_DEDUP_ARGS ","
-             " p_queues => array[held], p_partitions => $16, p_tell => $17)",
+             "select " STORE_COLUMNS
+             " from queen.schedule_hold_v1(($1::queen.segments).queues[1], $6, $7) as held,"
+             " queen.log_push_multi_v1(case when held is not null then $1 end, $2, $3, $4, $5)",
              STORE_TYPES, PG_TEXT, PG_TIMESTAMPTZ);
 
 struct run_call {

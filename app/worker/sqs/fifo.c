@@ -16,8 +16,8 @@
 
 PG_STATEMENT(send_statement, "sqs_fifo_send",
              "select place, outcome, message_id, created_at, \"offset\", partition_id"
-             " from queen.sqs_fifo_send_v1($1, $2, $3, $4, $5, $6, $7)",
-             STORE_FRAMES_TYPES, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY);
+             " from queen.sqs_fifo_send_v1($1, $2, $3, $4)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY);
 enum { SEND_PLACE, SEND_OUTCOME, SEND_MESSAGE_ID, SEND_CREATED, SEND_OFFSET, SEND_PARTITION_ID };
 
 /* One request, in its arena. */
@@ -98,9 +98,8 @@ static void commit_build(struct pg_job *job, struct pg_params *params)
 {
     const struct fifo_commit *commit = TABLE_OWNER(job, struct fifo_commit, pg.job);
     const struct fifo_origin *o = commit->origins;
-    store_bind_frames(push_store(commit->w), commit->segments, commit->segment_count, params);
-    PG_ARRAY(params, PG_TEXT, commit->segment_count, commit->segments[i].queue);
-    PG_ARRAY(params, PG_TEXT, commit->segment_count, commit->segments[i].partition);
+    store_bind_segments(push_store(commit->w), commit->segments, commit->segment_count, STORE_NAMES,
+                        params);
     PG_ARRAY(params, PG_BYTEA, commit->count, send_key(o[i].send, o[i].index));
     PG_ARRAY(params, PG_UUID, commit->count, &o[i].send->valid->items[o[i].index].message.id);
 }

@@ -14,8 +14,8 @@
 
 PG_STATEMENT(move_statement, "sqs_redrive",
              "select outcome, copy_partition, copy_partition_id, copy_offset"
-             " from queen.sqs_redrive_v1($1, $2, $3, $4, $5, $6, $7, $8)",
-             STORE_FRAMES_TYPES, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_TEXT);
+             " from queen.sqs_redrive_v1($1, $2, $3, $4, $5, $6, $7)",
+             PG_COMPOSITE, PG_BYTEA_ARRAY, PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_TEXT);
 enum { MOVE_OUTCOME, MOVE_PARTITION, MOVE_PARTITION_ID, MOVE_OFFSET };
 
 /* In the request's arena. */
@@ -69,7 +69,7 @@ static void move_build(struct pg_job *job, struct pg_params *params)
 {
     const struct move *move = TABLE_OWNER(job, struct move, pg.job);
     const struct store_segment segment = {.list = &move->copy, .count = 1};
-    store_bind_frames(push_store(move->call->w), &segment, 1, params);
+    store_bind_segments(push_store(move->call->w), &segment, 1, STORE_FRAMES_ONLY, params);
     pg_param_text(params, move->target);
     pg_param_text(params, move->received.partition);
     pg_param_uuid(params, &move->received.partition_id);

@@ -23,10 +23,10 @@ enum { CYCLE_LEASE_BYTES = 128, CYCLE_TYPE_BYTES = 64 };
 
 PG_STATEMENT(cycle_statement, "streams_cycle",
              "select " STORE_COLUMNS ", error, queue_name, ack_count, lease_released"
-             " from queen.streams_cycle_v1(" STORE_TELL_ARGS ","
-             " p_query_id => $18, p_partition_id => $19, p_group => $20, p_types => $21,"
-             " p_keys => $22, p_values => $23, p_window_ends => $24::text[]::float8[],"
-             " p_ok => $25, p_lease => $26, p_count => $27, p_release => $28)",
+             " from queen.streams_cycle_v1($1, $2, $3, $4, $5,"
+             " p_query_id => $6, p_partition_id => $7, p_group => $8, p_types => $9,"
+             " p_keys => $10, p_values => $11, p_window_ends => $12::text[]::float8[],"
+             " p_ok => $13, p_lease => $14, p_count => $15, p_release => $16)",
              STORE_TYPES, PG_UUID, PG_UUID, PG_TEXT, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY,
              PG_TEXT_ARRAY, PG_BOOL, PG_TEXT, PG_INT4, PG_BOOL);
 enum { CYCLE_ERROR = STORE_COLUMN_COUNT, CYCLE_QUEUE, CYCLE_ACK_COUNT, CYCLE_RELEASED };

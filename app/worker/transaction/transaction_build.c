@@ -6,21 +6,20 @@
 
 enum { LEASE_PARTITIONS_MAX = 100000 }; /* beyond these, a scan of all cursors costs no more */
 
-/* Each row lists the fields of its type in sql/schema.sql. $1 to $17 are those of store_bind(). */
+/* Each row lists the fields of its type in sql/schema.sql. $1 to $5 are those of store_bind(). */
 const struct pg_statement transaction_statement = {
     .name = "transaction",
     .sql = "select outcome, state, error, detail from queen.log_transaction_call_v3("
-           "p_request_id => $9, p_retry => $10, p_push_blobs => $3,"
-           " p_pushes => row($15, $16, $1, $2, $4, $5, $6, $7, $8, $11, $12, $13, $14,"
-           " $18, $19, $20, $21, $56, $57),"
-           " p_kv => row($22::jsonb, $23),"
-           " p_timers => row($24, $25, $26, $27, $28, $29, $30, $31, $33::jsonb, $34),"
-           " p_timer_blobs => $32,"
-           " p_acks => row($35, $36, $37, $38, $39, $40, $41, $42, $43::jsonb, $44),"
-           " p_letters => row($45, $46, $47, $48, $49, $50),"
-           " p_positions => $51::jsonb,"
-           " p_limits => row($52, $53, $54, $55))",
-    .param_count = 57,
+           "p_segments => $1, p_push_blobs => $2, p_request_id => $3, p_retry => $4,"
+           " p_pushes => row($6, $7, $8, $9, $44, $45),"
+           " p_kv => row($10::jsonb, $11),"
+           " p_timers => row($12, $13, $14, $15, $16, $17, $18, $19, $21::jsonb, $22),"
+           " p_timer_blobs => $20,"
+           " p_acks => row($23, $24, $25, $26, $27, $28, $29, $30, $31::jsonb, $32),"
+           " p_letters => row($33, $34, $35, $36, $37, $38),"
+           " p_positions => $39::jsonb,"
+           " p_limits => row($40, $41, $42, $43))",
+    .param_count = 45,
     .types = {/* pushes, with their conditions and unique keys */
               STORE_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
               /* key/value */

@@ -1,17 +1,16 @@
 -- dlq_move_v2: replays a dead letter to the end of a partition and deletes it. An earlier copy of
 -- its message may serve it instead.
 --
--- Parameters: p_queue, p_partition  where to; created when missing. p_partition '' asks for
---                 dlq_retry_v1.
---             p_hash, p_blob, p_message_id  of the message under its new transaction id, dlq:<p_id>
---             p_request_id .. p_suspect_offsets  as of log_push_multi_v1
+-- Parameters: p_segments .. p_retry  as of log_push_multi_v1: one segment with the message under
+--                 its new transaction id, dlq:<p_id>. The partition '' asks for dlq_retry_v1.
+--             p_id, p_message_id  the letter, and the id of its copy
 -- Returns:    result  moved; duplicate (the id is in the dedup window, and the letter stays); gone
 --                 (no such letter)
 --             off     of the message, or of the one that is there
 --             letter_id, message_id  identify an earlier copy
 --             The copy of a job in a flow is held (dlq_hold_v1), so off is that of the
 --             original.
--- Raises:     as dlq_new_ids_check_v1, unless p_queue is another queue
+-- Raises:     as dlq_new_ids_check_v1, unless the segment names another queue
 -- Algorithm:  the letter is locked last, as by the deletion of a queue. If it turns out to be gone,
 --             the push is undone.
 --             A repeated call finds its message under its request id. Copies are shared only within
@@ -21,22 +20,11 @@
 -- Locks, in order: those of log_push_multi_v1, the letter or its receipt, those of
 --             dlq_copies_add_v1
 create or replace function queen.dlq_move_v2(
-    p_id uuid,
-    p_queue text,
-    p_partition text,
-    p_hash bytea,
-    p_blob bytea,
+    p_segments queen.segments,
+    p_blobs bytea[],
     p_request_id uuid,
     p_retry boolean,
-    p_verified bigint[],
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
+    p_id uuid,
     p_message_id uuid,
     out result text,
     out off bigint,
@@ -48,13 +36,17 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
+    c_queue constant text := p_segments.queues[1];
+    c_partition constant text := p_segments.partitions[1];
+    c_hash constant bytea := p_segments.hashes[1];
+    c_blob constant bytea := p_blobs[1];
     c_digest constant bytea := queen.push_digest_v1('Default', 'dlq:' || p_id);
     c_queued constant int := 1; -- statuses of log_push_multi_v1
     c_duplicate constant int := 2;
     v_target constant uuid := (
         select part.id
-        from queen.queues, queen.log_partition_named_v1(queues.id, p_partition) as part
-        where queues.name = p_queue
+        from queen.queues, queen.log_partition_named_v1(queues.id, c_partition) as part
+        where queues.name = c_queue
     );
     v_origin bigint; -- NULL if the dead letter is not in the target partition
     v_push queen.push_result;
@@ -66,11 +58,11 @@ begin
         from queen.flow_jobs
         where flow_jobs.message_id = (
                   select timer.message_id
-                  from queen.log_timers_pushed_v1(p_queue, p_hash) as timer
+                  from queen.log_timers_pushed_v1(c_queue, c_hash) as timer
                   where timer.push_digest = c_digest
                   union all
                   select receipt.message_id
-                  from queen.push_receipt_v1(p_queue, c_digest, now()) as receipt
+                  from queen.push_receipt_v1(c_queue, c_digest, now()) as receipt
                   limit 1
               );
         if found then
@@ -80,20 +72,20 @@ begin
     end if;
 
     -- 2. Hand over a replay for the failed group alone.
-    if p_partition = '' then
+    if c_partition = '' then
         select *
         into result, off
-        from queen.dlq_retry_v1(p_id, p_queue, p_hash, p_blob, p_retry);
+        from queen.dlq_retry_v1(p_id, c_queue, c_hash, c_blob, p_retry);
         return;
     end if;
 
     -- 3. If the letter returns to its own queue, check that it may get a new id.
     perform queen.dlq_new_ids_check_v1(array[p_id])
     where (select letter.queue_id from queen.log_dlq letter where letter.id = p_id)
-              = (select queues.id from queen.queues where queues.name = p_queue);
+              = (select queues.id from queen.queues where queues.name = c_queue);
 
     -- 4. Hold the copy of a job that must wait for its flow.
-    if p_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
+    if c_partition = queen.job_partition_name_v1() and queen.dlq_flows_lock_v1(array[p_id]) then
         select 'moved', letter."offset"
         into result, off
         from queen.log_dlq letter
@@ -101,7 +93,7 @@ begin
         for update;
         if found and queen.dlq_is_held_v1(p_id, p_for_group => false) then
             perform queen.dlq_hold_v1(
-                p_id, p_hash, p_blob, p_for_group => false, p_queue => p_queue);
+                p_id, c_hash, c_blob, p_for_group => false, p_queue => c_queue);
             return;
         end if;
     end if;
@@ -119,18 +111,7 @@ begin
             if exists (select from queen.log_dlq letter where letter.id = p_id) then
                 select *
                 into v_push
-                from queen.log_push_multi_v1(
-                    array[p_queue], array[p_partition], array[1], array[p_hash],
-                    coalesce(p_verified, '{-1}'), array[p_blob], p_request_id,
-                    p_retry => false,
-                    p_verified_from => p_verified_from,
-                    p_verified_ids => p_verified_ids,
-                    p_verified_at => p_verified_at,
-                    p_unverified_at => p_unverified_at,
-                    p_suspect_segments => p_suspect_segments,
-                    p_suspect_items => p_suspect_items,
-                    p_suspect_counts => p_suspect_counts,
-                    p_suspect_offsets => p_suspect_offsets);
+                from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, p_retry => false);
             end if;
             -- If the letter is gone by now, the duplicate is the copy of another replay.
             if v_push.status = c_duplicate
@@ -150,12 +131,12 @@ begin
             select stored.found
             into off
             from queen.queues
-            cross join lateral queen.log_partition_named_v1(queues.id, p_partition) as part
+            cross join lateral queen.log_partition_named_v1(queues.id, c_partition) as part
             cross join lateral queen.log_txn_find_v1(
-                part.id, array[p_hash], part.txns_start, p_to => null, p_since => null) as stored
+                part.id, array[c_hash], part.txns_start, p_to => null, p_since => null) as stored
             join queen.log_txns
                 on log_txns.partition_id = part.id and log_txns.base_offset = stored.found
-            where p_retry and queues.name = p_queue and log_txns.request_id = p_request_id;
+            where p_retry and queues.name = c_queue and log_txns.request_id = p_request_id;
         end;
 
         -- 7. Record a copy in the letter's own partition, so that other letters can share it.

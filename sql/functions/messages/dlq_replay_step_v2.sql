@@ -4,7 +4,7 @@
 -- Parameters: p_ids          the dead letters; those that are pushed come first, in the order of
 --                 their copies
 --             p_message_ids  of the copies
---             p_partition_ids, p_counts, p_hashes, p_blobs  the copies, as for log_allocate_v1
+--             p_segments, p_blobs  the copies, as for log_allocate_v1
 -- Returns:    false if one of the dead letters or partitions is gone, or if the copies of jobs
 --             in flows do not come last; the caller then plans again
 -- Raises:     as dlq_new_ids_check_v1
@@ -15,22 +15,20 @@
 -- Locks, in order: those of dlq_flows_lock_v1, log_partitions FOR NO KEY UPDATE ascending by id,
 --             the log_dlq rows, those of dlq_copies_add_v1
 create or replace function queen.dlq_replay_step_v2(
+    p_segments queen.segments,
+    p_blobs bytea[],
     p_ids uuid[],
-    p_message_ids uuid[],
-    p_partition_ids uuid[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_blobs bytea[]
+    p_message_ids uuid[]
 )
 returns boolean
 language plpgsql
 as $$
 declare
     c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
-    c_targets constant uuid[] := queen.dlq_replay_targets_v1(p_partition_ids);
+    c_targets constant uuid[] := queen.dlq_replay_targets_v1(p_segments.partition_ids);
     c_partition_ids constant uuid[] := array(select distinct unnest(c_targets));
     v_held uuid[];
-    v_segments int := cardinality(p_counts);
+    v_segments int := cardinality(p_segments.counts);
     v_partitions bigint;
     v_letters bigint;
     v_copies queen.dlq_copies[];
@@ -56,13 +54,13 @@ begin
         p_message_ids := trim_array(p_message_ids, cardinality(v_held));
         if v_held && p_ids[:cardinality(p_message_ids)]
             or v_segments < 0
-            or 1 < any (p_counts[v_segments + 1:])
+            or 1 < any (p_segments.counts[v_segments + 1:])
         then
             return false;
         end if;
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => false)
-        from unnest(v_held, p_hashes[v_segments + 1:], p_blobs[v_segments + 1:]) as u (id, hash,
-        blob);
+        from unnest(v_held, p_segments.hashes[v_segments + 1:], p_blobs[v_segments + 1:])
+            as u (id, hash, blob);
     end if;
     v_copies := array(
         select (d.partition_id,
@@ -72,12 +70,13 @@ begin
                 d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)
         cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d
-        where c_targets = p_partition_ids
+        where c_targets = p_segments.partition_ids
     );
     perform queen.dlq_delete_v1(p_ids, 'replayed');
     perform
     from queen.log_allocate_v1(
-        c_targets[:v_segments], p_counts[:v_segments], p_hashes[:v_segments],
+        queen.segments_by_id_v1(
+            c_targets[:v_segments], p_segments.counts[:v_segments], p_segments.hashes[:v_segments]),
         p_blobs[:v_segments], null);
     perform queen.dlq_copies_add_v1(v_copies);
     return true;

@@ -11,11 +11,10 @@
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE
 --             ascending, the log_dlq rows ascending by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(
+    p_segments queen.segments,
+    p_blobs bytea[],
     p_ids uuid[],
-    p_txns bytea[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_blobs bytea[]
+    p_txns bytea[]
 )
 returns boolean
 language plpgsql
@@ -44,7 +43,7 @@ begin
     order by d.id
     for update;
     get diagnostics v_letters = row_count;
-    if v_letters < cardinality(p_counts) then
+    if v_letters < cardinality(p_segments.counts) then
         return false;
     end if;
     perform queen.dlq_new_ids_check_v1(
@@ -55,13 +54,13 @@ begin
         ));
     if c_has_flow then
         perform queen.dlq_hold_v1(u.id, u.hash, u.blob, p_for_group => true)
-        from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
+        from unnest(p_ids, p_segments.hashes, p_blobs) as u (id, hash, blob)
         where u.blob is not null and queen.dlq_is_held_v1(u.id, p_for_group => true);
     end if;
     v_replays := array(
         select distinct on (t.group_id, d.partition_id, d."offset") (
             t.group_id, d.partition_id, d."offset", d.created_at, u.hash, u.blob)::queen.job_replay
-        from unnest(p_ids, p_hashes, p_blobs) as u (id, hash, blob)
+        from unnest(p_ids, p_segments.hashes, p_blobs) as u (id, hash, blob)
         join queen.log_dlq d on d.id = u.id
         cross join lateral queen.dlq_retry_target_v1(u.id) as t
         where queen.job_cursor_is_v1(d.partition_id, d.consumer_group)

@@ -24,7 +24,9 @@ begin
       and p_hash <> queen.job_hash_at_v1(d.partition_id, d."offset");
     off := (select d."offset" from queen.log_dlq d where d.id = p_id);
     result := 'moved';
-    if queen.dlq_retry_step_v1(array[p_id], null, '{1}', array[p_hash], array[p_blob]) then
+    if queen.dlq_retry_step_v1(
+            queen.segments_by_id_v1(null, '{1}', array[p_hash]), array[p_blob], array[p_id], null)
+    then
         return;
     end if;
     perform queen.await_standby_v1();

@@ -4,21 +4,20 @@
 --             p_retries        so many of the first are replayed only to their own group, each from
 --                 a segment of its own. The other copies go to all groups.
 --             p_message_ids, p_txns  of the copies
---             p_partition_ids, p_counts, p_hashes, p_blobs  their segments, as for log_allocate_v1
+--             p_segments, p_blobs, p_partition_ids  their segments, and the partition of each
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
 -- Algorithm:  a step with both kinds first takes the locks of both, to keep the lock order.
 -- Tables:     those of dlq_retry_step_v1 and dlq_replay_step_v2
 -- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, log_partitions, the
 --             cursors, the log_dlq rows, and the remaining ones of those two functions
 create or replace function queen.dlq_step_v1(
+    p_segments queen.segments,
+    p_blobs bytea[],
     p_ids uuid[],
     p_retries int,
     p_message_ids uuid[],
     p_txns bytea[],
-    p_partition_ids uuid[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_blobs bytea[]
+    p_partition_ids uuid[]
 )
 returns boolean
 language plpgsql
@@ -53,13 +52,15 @@ begin
     end if;
     if p_retries > 0 then
         v_done := queen.dlq_retry_step_v1(
-            c_retried, p_txns[:p_retries], p_counts[:p_retries],
-            p_hashes[:p_retries], p_blobs[:p_retries]);
+            queen.segments_by_id_v1(
+                null, p_segments.counts[:p_retries], p_segments.hashes[:p_retries]),
+            p_blobs[:p_retries], c_retried, p_txns[:p_retries]);
     end if;
     if v_done and p_retries < cardinality(p_ids) then
         v_done := queen.dlq_replay_step_v2(
-            p_ids[c_rest:], p_message_ids[c_rest:], p_partition_ids[c_rest:], p_counts[c_rest:],
-            p_hashes[c_rest:], p_blobs[c_rest:]);
+            queen.segments_by_id_v1(
+                p_partition_ids[c_rest:], p_segments.counts[c_rest:], p_segments.hashes[c_rest:]),
+            p_blobs[c_rest:], p_ids[c_rest:], p_message_ids[c_rest:]);
     end if;
     if not v_done then
         raise sqlstate 'QD404';

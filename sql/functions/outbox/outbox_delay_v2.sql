@@ -1,8 +1,8 @@
 -- outbox_delay_v2: turns delayed messages of the outbox into timers, unless they repeat a message
 -- of the log, or a job waits under their key.
 --
--- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1
---             p_timer_*           a segment of one frame for each row
+-- Parameters: p_segments .. p_tell  probes, as of log_push_multi_v1
+--             p_timers, p_timer_blobs  a segment of one frame for each row
 --             p_ids               the rows; those that another keeper or an earlier try has moved
 --                 are passed over
 -- Returns:    the rows of log_push_multi_v1, each with the number of its postponements; none if no
@@ -15,23 +15,11 @@
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
 --             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
 create or replace function queen.outbox_delay_v2(
-    p_queues text[],
-    p_partitions text[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_verified bigint[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_request_id uuid,
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
     p_tell int,
-    p_timer_hashes bytea[],
+    p_timers queen.segments,
     p_timer_blobs bytea[],
     p_ids bigint[]
 )
@@ -73,7 +61,7 @@ begin
            array_agg(given.hash) filter (where entry.unique_key is not null) as hashes,
            array_agg(entry.message_id) filter (where entry.unique_key is not null) as ids
     into v_rows
-    from unnest(p_ids, p_timer_hashes) as given (id, hash),
+    from unnest(p_ids, p_timers.hashes) as given (id, hash),
          lateral (select * from queen.outbox where outbox.id = given.id limit 1) as entry;
 
     -- 2. Lock the rows.
@@ -105,7 +93,7 @@ begin
                     given.blob,
                     false, -- may_postpone
                     entry.undelayed, entry.flow, entry.original_held)::queen.timer_push as push
-            from unnest(p_ids, p_timer_hashes, p_timer_blobs) as given (id, hash, blob)
+            from unnest(p_ids, p_timers.hashes, p_timer_blobs) as given (id, hash, blob)
             cross join lateral (
                 select * from queen.outbox where outbox.id = given.id limit 1
             ) as entry
@@ -125,26 +113,15 @@ begin
     end if;
 
     -- 5. Probe the log for their ids. A timer that repeats a message stays only if it postpones it.
-    perform queen.queues_take_delays_v1(p_queues, p_partitions);
+    perform queen.queues_take_delays_v1(p_segments.queues, p_segments.partitions);
     for v_probe in
         select *
-        from queen.log_push_multi_v1(
-            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-            p_retry => false,
-            p_verified_from => p_verified_from,
-            p_verified_ids => p_verified_ids,
-            p_verified_at => p_verified_at,
-            p_unverified_at => p_unverified_at,
-            p_suspect_segments => p_suspect_segments,
-            p_suspect_items => p_suspect_items,
-            p_suspect_counts => p_suspect_counts,
-            p_suspect_offsets => p_suspect_offsets,
-            p_tell => p_tell)
+        from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, false, p_tell)
     loop
         select count(*)
         into v_postponed
         from queen.push_repeats_settle_v1(
-            p_queues, p_partitions, p_hashes,
+            p_segments.queues, p_segments.partitions, p_segments.hashes,
             case when v_probe.dup_index is not null then array[v_probe] end,
             v_rows.ahead, v_rows.held) as settled
         where settled.postponers <> '{}';

@@ -1,6 +1,6 @@
 -- outbox_store_v1: moves messages from the outbox into the log, in one transaction.
 --
--- Parameters: p_queues .. p_tell  as log_push_multi_v1: the packed rows
+-- Parameters: p_segments .. p_tell  as log_push_multi_v1: the packed rows
 --             p_ids      those rows
 --             p_repeats  rows left out because they repeat the transaction id of one of those
 --             p_spread_to  aligned with p_ids: the partition that each row was packed for;
@@ -12,22 +12,10 @@
 -- Tables:     outbox (delete), those of log_push_multi_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, then those of log_push_multi_v1
 create or replace function queen.outbox_store_v1(
-    p_queues text[],
-    p_partitions text[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_verified bigint[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_request_id uuid,
     p_retry boolean,
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
     p_tell int,
     p_ids bigint[],
     p_repeats bigint[],
@@ -55,10 +43,7 @@ begin
     return query
     with pushed as materialized (
         select *
-        from queen.log_push_multi_v1(
-            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id, p_retry,
-            p_verified_from, p_verified_ids, p_verified_at, p_unverified_at, p_suspect_segments,
-            p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+        from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, p_retry, p_tell)
     ), items as materialized (
         select r.*, row_number() over (partition by r.queue, r.partition order by r.id) - 1 as item
         from (
@@ -69,8 +54,8 @@ begin
     ), kept as (
         select i.id
         from pushed s
-        join unnest(p_queues, p_partitions) with ordinality as u (queue, partition, ord)
-            on u.ord = s.ordinal
+        join unnest(p_segments.queues, p_segments.partitions)
+            with ordinality as u (queue, partition, ord) on u.ord = s.ordinal
         join items i on i.queue = u.queue and i.partition = u.partition
         where s.status = c_duplicate and i.item <> all (s.dup_index)
     ), moved as (

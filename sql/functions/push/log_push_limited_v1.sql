@@ -18,22 +18,10 @@
 --             appends_history_check_v1
 -- Locks, in order: advisory (request id), those of queue_room_take_v1, those of log_push_multi_v1
 create or replace function queen.log_push_limited_v1(
-    p_queues text[],
-    p_partitions text[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_verified bigint[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_request_id uuid,
     p_retry boolean,
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
     p_tell int,
     p_limit_queues text[],
     p_limit_counts int[],
@@ -71,17 +59,14 @@ begin
             p_limit_queues, p_limit_counts, p_limit_requests, '{}', p_limit_acked_by));
     if v_recorded is null and 0 <= any (p_previous_offsets) then
         v_changed := queen.appends_history_check_v1(
-            p_queues, p_partitions, p_previous_offsets, p_previous_ts);
+            p_segments.queues, p_segments.partitions, p_previous_offsets, p_previous_ts);
     end if;
     begin
         if v_stored then
             for v_row in
                 select *
                 from queen.log_push_multi_v1(
-                    p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-                    v_recorded is true, p_verified_from, p_verified_ids, p_verified_at,
-                    p_unverified_at, p_suspect_segments, p_suspect_items, p_suspect_counts,
-                    p_suspect_offsets, p_tell)
+                    p_segments, p_blobs, p_request_id, v_recorded is true, p_tell)
             loop
                 if v_row.ordinal = any (v_changed) then
                     v_row.status := c_history_changed;

@@ -1,8 +1,8 @@
 -- log_txn_read_v1: the hashes next to those that a host's dedup index knows of a partition.
 --
 -- Parameters: p_partition_id
---             p_from, p_upto, p_upto_at  what it knows, as p_verified_from, p_verified and p_verified_at of
---                      log_push_multi_v1. p_from NULL = what lies below is of no use
+--             p_from, p_upto, p_upto_at  the index's vouch (app/store/README.md).
+--                      p_from NULL = what lies below is of no use
 --             p_max    about so many hashes, at least one row
 -- Returns:    above: they follow p_upto (else they end before p_from); hashes, in offset order; at: when the
 --             last of them was created (else: what lies below them was created then or before). Without

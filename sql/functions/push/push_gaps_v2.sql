@@ -1,31 +1,28 @@
 -- push_gaps_v2: the segments whose vouch lacks only a few hashes, of which none is a duplicate.
 --
--- Parameters: as of log_push_multi_v1
---             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
---             A segment whose id is NULL is decided already. p_complete is that of push_lock_v2.
---             With p_windows and p_complete NULL, the caller judges what lies below each vouch.
+-- Parameters: p_segments, p_tell  as of log_push_multi_v1
+--             p_ids       the partition of each segment; NULL = the segment is decided
+--             p_windows   the dedup window of each, in seconds
+--             p_complete  as from push_lock_v2
+--             If the last two are NULL, the caller must check what lies below each vouch.
 -- Returns:    the segment, those hashes, and the end of the log that they reach
 -- Algorithm:  hosts that share a partition miss a few of each other's rows at every push. This
 --             clears all such segments in one statement. Above 4,096 pairs of a pushed and an
 --             unseen hash, log_push_search_v1 is faster.
 -- Tables:     log_partitions, log_txns (read)
 create or replace function queen.push_gaps_v2(
-    p_ids uuid[],
-    p_windows int[],
-    p_complete boolean[],
-    p_hashes bytea[],
-    p_tell int,
-    p_vouch queen.vouch
+    p_segments queen.segments, p_ids uuid[], p_windows int[], p_complete boolean[], p_tell int
 )
 returns table (ord bigint, told bytea, last_offset bigint, last_created_at timestamptz)
 language sql stable
 as $$
     select u.ord, g.told, p.last_offset, p.last_created_at
     from unnest(
-        p_ids, p_complete, p_windows, p_hashes, p_vouch.upto, p_vouch.start, p_vouch.ids,
-        p_vouch.upto_at, p_vouch.unverified_at)
+        p_ids, p_complete, p_windows, p_segments.hashes, p_segments.vouch_upto,
+        p_segments.vouch_from, p_segments.partition_ids, p_segments.vouch_upto_at,
+        p_segments.vouch_unknown_at)
         with ordinality as u (
-            id, complete, secs, hashes, upto, start, vouched_id, upto_at, unverified_at, ord)
+            id, complete, secs, hashes, upto, start, vouched_id, upto_at, unknown_at, ord)
     cross join lateral queen.log_partition_v1(u.id) as p
     cross join lateral (
         select string_agg(t.hashes, ''::bytea order by t.base_offset)
@@ -47,7 +44,7 @@ as $$
       and g.same_log
       and (p_windows is null
            or u.start <= p.txns_start
-           or u.unverified_at < clock_timestamp() - make_interval(secs => u.secs))
+           or u.unknown_at < clock_timestamp() - make_interval(secs => u.secs))
       and (
           select every(position(substring(u.hashes from k.i for 16) in g.told) = 0)
           from generate_series(1, length(u.hashes), 16) as k (i)

@@ -1,23 +1,22 @@
 -- push_lock_v2: locks the partitions of a push, and judges the caller's vouch for each.
 --
--- Parameters: as of log_push_multi_v1
+-- Parameters: p_segments  as of log_push_multi_v1
 --             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
--- Returns:    by segment: p_complete  nothing in the window is left to search; NULL = deduplication
---             is off
---             p_quiet  nothing is vouched for, and nothing was pushed within the window
+-- Returns:    by segment:
+--             p_complete  the vouch covers the whole window; NULL = the queue has no window
+--             p_quiet     there is no vouch, but nothing was pushed within the window
 -- Locks:      log_partitions FOR NO KEY UPDATE ascending by id
 create or replace function queen.push_lock_v2(
+    p_segments queen.segments,
     p_ids uuid[],
     p_windows int[],
-    p_counts int[],
-    p_vouch queen.vouch,
     out p_complete boolean[],
     out p_quiet boolean[]
 )
 language plpgsql
 as $$
 declare
-    v_count constant int := cardinality(p_counts);
+    v_count constant int := cardinality(p_segments.counts);
     v_locked int;
 begin
     select count(*), array_agg(l.complete order by l.ord), array_agg(l.quiet order by l.ord)
@@ -31,20 +30,20 @@ begin
                            and coalesce(u.vouched_id = p.id, true)
                            and coalesce(u.upto_at = p.last_created_at, true)
                            and (coalesce(u.start, 0) <= p.txns_start
-                                or u.unverified_at
+                                or u.unknown_at
                                     < clock_timestamp() - make_interval(secs => u.secs)),
                            false)
                end as complete,
-               u.upto < 0
+               coalesce(u.upto, -1) < 0
                and p.last_offset >= 0
                and p.last_created_at < now() - make_interval(secs => u.secs) as quiet
         from (
             select *
             from unnest(
-                p_ids, p_windows, p_vouch.upto, p_vouch.start, p_vouch.ids, p_vouch.upto_at,
-                p_vouch.unverified_at)
+                p_ids, p_windows, p_segments.vouch_upto, p_segments.vouch_from,
+                p_segments.partition_ids, p_segments.vouch_upto_at, p_segments.vouch_unknown_at)
                 with ordinality as x (
-                    id, secs, upto, start, vouched_id, upto_at, unverified_at, ord)
+                    id, secs, upto, start, vouched_id, upto_at, unknown_at, ord)
             order by x.id
         ) as u
         cross join lateral (
@@ -64,7 +63,7 @@ begin
     if v_count > 1
         and (
             select count(distinct u.id) <> count(*)
-            from unnest(p_ids, p_counts) as u (id, count)
+            from unnest(p_ids, p_segments.counts) as u (id, count)
             where u.count > 0
         )
     then

@@ -1,6 +1,7 @@
 -- push_partitions_v1: finds the partition of each segment, and creates those that are missing.
 --
--- Parameters: as of log_push_multi_v1, but p_unlimited only asks for p_limited
+-- Parameters: p_queues, p_partitions, p_counts  the fields of queen.segments
+--             p_unlimited  whether to find p_limited
 -- Returns:    p_ids, p_windows  by segment: the partition, and its dedup window in seconds
 --             p_limited  the segments of queues that have maxSize in effect; NULL = none
 -- Tables:     queues, log_catalog (read), those of log_provision_v1

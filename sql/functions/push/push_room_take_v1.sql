@@ -1,7 +1,7 @@
--- push_room_take_v1: maxSize: which segments for known partitions fit. The caller then stores them
+-- push_room_take_v1: maxSize: which segments with a vouch fit. The caller then stores them
 -- in the same transaction.
 --
--- Parameters: as of log_allocate_v1
+-- Parameters: p_partition_ids, p_counts  the fields of queen.segments
 -- Returns:    p_partition_ids, with NULL for all segments of a queue that lacks the room for them
 --                 together.
 --             All are NULL once log_push_outcome_v1 has reported on this request id.

@@ -1,19 +1,19 @@
 -- push_suspects_v2: which of the caller's suspects are duplicates.
 --
--- Parameters: as of log_push_multi_v1
---             p_ids, p_windows  the partition of each segment, and its dedup window in seconds
---             A segment whose id is NULL is decided already. p_complete is that of push_lock_v2.
+-- Parameters: p_hashes  p_segments.hashes as a variable, in which a subscript is cheap
+--             the others as of push_gaps_v2
 -- Returns:    one row, with an element for each duplicate
 -- Tables:     log_txns (read)
 create or replace function queen.push_suspects_v2(
-    p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[], p_suspects queen.suspects
+    p_segments queen.segments, p_ids uuid[], p_windows int[], p_complete boolean[], p_hashes bytea[]
 )
 returns table (segments int[], items int[], offsets bigint[])
 language sql stable
 as $$
     select array_agg(s.segment), array_agg((s.item + o.off - s.off)::int), array_agg(o.off)
-    from unnest(p_suspects.segments, p_suspects.items, p_suspects.counts, p_suspects.offsets) as s (
-        segment, item, count, off)
+    from unnest(
+        p_segments.suspect_segments, p_segments.suspect_items, p_segments.suspect_counts,
+        p_segments.suspect_offsets) as s (segment, item, count, off)
     cross join lateral (
         -- The concatenations read a long value once and not once for each hash.
         select t.base_offset, t.end_offset,

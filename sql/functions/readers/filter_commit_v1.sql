@@ -1,6 +1,6 @@
 -- filter_commit_v1: reader_commit_v1 for the hidden queue of a filtered group.
 --
--- Parameters: p_counts, p_hashes, p_blobs  as of log_allocate_v1, for each run of copies. A run has
+-- Parameters: p_segments, p_blobs  one for each run of copies, without ids or names. A run has
 --                 the matches of one segment of the source, and a partition's runs are in order.
 --             p_origins  aligned with them: the partition of the source
 --             p_offsets  the offset of each copy's original, run after run
@@ -14,8 +14,7 @@
 -- Locks, in order: those of push_partitions_v1, reader_count_v1, reader_ack_v1 and
 --             filter_store_v1. It waits at most 1 s for each.
 create or replace function queen.filter_commit_v1(
-    p_counts int[],
-    p_hashes bytea[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_origins uuid[],
     p_offsets bigint[],
@@ -57,7 +56,7 @@ begin
         select *
         from queen.filter_store_v1(
             array(select v_ids[array_position(v_origins, id)] from unnest(p_origins) as run (id)),
-            p_counts, p_hashes, p_blobs, p_origins, p_offsets);
+            p_segments, p_blobs, p_origins, p_offsets);
     end if;
 end
 $$;

@@ -8,8 +8,7 @@
 -- Locks:      log_partitions FOR NO KEY UPDATE ascending by id
 create or replace function queen.filter_store_v1(
     p_ids uuid[],
-    p_counts int[],
-    p_hashes bytea[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_origins uuid[],
     p_offsets bigint[]
@@ -18,6 +17,7 @@ returns setof queen.push_result
 language plpgsql
 as $$
 declare
+    c_hashes constant bytea[] := p_segments.hashes; -- a subscript into the field would scan it
     c_now constant timestamptz := clock_timestamp();
     v_runs queen.log_segments[];
     v_run queen.log_segments;
@@ -33,7 +33,7 @@ begin
                    sum(given.count) over (partition by given.id order by given.place) as upto,
                    p_offsets[sum(given.count) over in_turn - given.count + 1
                              : sum(given.count) over in_turn] as offsets
-            from unnest(p_ids, p_counts) with ordinality as given (id, count, place)
+            from unnest(p_ids, p_segments.counts) with ordinality as given (id, count, place)
             window in_turn as (order by given.place)
         ) as run
         cross join lateral queen.log_partition_v1(run.id) as part
@@ -84,13 +84,13 @@ begin
         from whole
     )
     insert into queen.log_txns (partition_id, base_offset, end_offset, created_at, hashes)
-    select partition_id, base_offset, end_offset, created_at, p_hashes[ordinality]
+    select partition_id, base_offset, end_offset, created_at, c_hashes[ordinality]
     from whole;
     for v_place in 1 .. cardinality(v_runs) loop
         v_run := v_runs[v_place];
         continue when not queen.log_is_split_v1(v_run.blob);
         perform queen.log_store_pieces_v1(
-            v_run.partition_id, v_run.base_offset, v_run.created_at, null, p_hashes[v_place],
+            v_run.partition_id, v_run.base_offset, v_run.created_at, null, c_hashes[v_place],
             v_run.blob, v_run.epoch);
         update queen.log_segments piece
         set source_offsets = v_run.source_offsets[

@@ -1,6 +1,6 @@
 -- reader_commit_v1: stores the copies of a claim and acks what was judged, all or nothing.
 --
--- Parameters: p_queues .. p_tell  as of log_push_multi_v1; there may be no segment
+-- Parameters: p_segments .. p_tell  as of log_push_multi_v1; there may be no segment
 --             p_group_id, p_lease  as of reader_claim_v1
 --             p_partition_ids, p_ends, p_judged  aligned: a partition of the source, the last
 --                 offset that was judged, and the number of messages
@@ -19,22 +19,10 @@
 -- Locks, in order: those of queue_room_take_v1 and log_push_multi_v1, the row of queue_sources,
 --             those of reader_ack_v1. It waits at most 1 s for each.
 create or replace function queen.reader_commit_v1(
-    p_queues text[],
-    p_partitions text[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_verified bigint[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_request_id uuid,
     p_retry boolean,
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
     p_tell int,
     p_group_id bigint,
     p_lease text,
@@ -58,18 +46,16 @@ declare
     v_stored boolean := true;
 begin
     -- 1. Store the copies.
-    if cardinality(p_queues) > 0 then
+    if cardinality(p_segments.queues) > 0 then
         if not queen.queue_room_take_v1(
-                p_queues, p_counts, array_fill(1, array[cardinality(p_queues)]), '{}', '{}')
+                p_segments.queues, p_segments.counts,
+                array_fill(1, array[cardinality(p_segments.queues)]), '{}', '{}')
         then
             raise exception 'the reader has become full' using errcode = 'QR001';
         end if;
         for v_row in
             select *
-            from queen.log_push_multi_v1(
-                p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-                p_retry, p_verified_from, p_verified_ids, p_verified_at, p_unverified_at,
-                p_suspect_segments, p_suspect_items, p_suspect_counts, p_suspect_offsets, p_tell)
+            from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, p_retry, p_tell)
         loop
             v_stored := v_stored and v_row.status = c_queued;
             return next v_row;

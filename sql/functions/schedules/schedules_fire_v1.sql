@@ -2,7 +2,7 @@
 -- pushed once, whoever fires and whenever it dies.
 --
 -- Parameters: p_queues, p_keys, p_versions  from schedules_due_v1; all arrays are aligned
---             p_counts, p_hashes, p_blobs   the tick, as a segment of one frame
+--             p_segments, p_blobs           the tick, as a segment of one frame
 --             p_ticks, p_nexts              its time, and that of the following tick
 --             p_payloads                    the schedule's payload if the keeper has encrypted it
 --                 anew, otherwise NULL
@@ -14,8 +14,7 @@
 -- Tables:     schedules (update), queues (read), those of log_timers_store_v1
 -- Locks, in order: rows of schedules (never waiting), those of log_timers_store_v1
 create or replace function queen.schedules_fire_v1(
-    p_counts int[],
-    p_hashes bytea[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_queues text[],
     p_keys text[],
@@ -32,6 +31,7 @@ set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
+    c_hashes constant bytea[] := p_segments.hashes; -- a subscript into the field would scan it
     c_envelope constant bytea := e'\\x01'; -- app/log/cipher.h
     c_need_key constant int[] := array(
         select from_zero + 1 from queen.queues_need_key_among_v1(p_queues) as from_zero
@@ -89,7 +89,7 @@ begin
                or substr(schedule.payload, 1, 1) = c_envelope)
         returning schedule.queue,
                   queen.spread_partition_v1(
-                      schedule.queue, schedule.partition, p_hashes[tick.ordinal]) as partition,
+                      schedule.queue, schedule.partition, c_hashes[tick.ordinal]) as partition,
                   schedule.key, schedule.last_tick_at, tick.ordinal,
                   schedule.last_tick_at = p_ticks[tick.ordinal] as pushes,
                   schedule.skips_overlap
@@ -97,9 +97,9 @@ begin
     -- 3. Join the ticks of each partition into one segment.
     segments as (
         select advanced.queue, advanced.partition,
-               sum(p_counts[advanced.ordinal])::int as count,
+               sum(p_segments.counts[advanced.ordinal])::int as count,
                string_agg(
-                   p_hashes[advanced.ordinal], ''::bytea
+                   c_hashes[advanced.ordinal], ''::bytea
                    order by advanced.last_tick_at, advanced.key) as hashes,
                string_agg(
                    p_blobs[advanced.ordinal], ''::bytea
@@ -124,7 +124,8 @@ begin
     if v_queues is not null then
         return query
         select *
-        from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs);
+        from queen.log_timers_store_v1(
+            queen.segments_by_name_v1(v_queues, v_partitions, v_counts, v_hashes), v_blobs);
     end if;
 
     -- 5. Record the new job of each schedule that skips overlaps, for its next tick to check.
@@ -134,7 +135,7 @@ begin
             select queen.job_id_v1(
                 part.id,
                 queen.job_search_v1(
-                    part.id, p_hashes[watched.ordinal], part.last_offset - cardinality(p_hashes),
+                    part.id, c_hashes[watched.ordinal], part.last_offset - cardinality(c_hashes),
                     part.last_offset))
             from queen.queues,
                  queen.log_partition_named_v1(queues.id, queen.job_partition_name_v1()) as part

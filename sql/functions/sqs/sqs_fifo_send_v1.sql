@@ -1,7 +1,6 @@
 -- sqs_fifo_send_v1: stores messages of FIFO queues with their deduplication keys, all or none.
 --
--- Parameters: p_counts, p_hashes, p_blobs, p_queues, p_partitions  segments, as of
---                 log_push_multi_v1
+-- Parameters: p_segments, p_blobs  by name, each partition once
 --             p_keys, p_message_ids  of their messages, in order. A queue has each key once.
 -- Returns:    rows for messages, by their place from 1, and none if maxSize leaves no room:
 --             stored     a row for each
@@ -14,11 +13,8 @@
 -- Locks, in order: sqs_keys ascending by (queue_id, digest), those of queue_room_take_v1 and
 --             sqs_partitions_lock_v1
 create or replace function queen.sqs_fifo_send_v1(
-    p_counts int[],
-    p_hashes bytea[],
+    p_segments queen.segments,
     p_blobs bytea[],
-    p_queues text[],
-    p_partitions text[],
     p_keys bytea[],
     p_message_ids uuid[]
 )
@@ -53,7 +49,8 @@ begin
            array_agg(nth - 1 order by segment.ord, nth),
            bool_or(queue.is_limited)
     into v_queue_ids, v_segments, v_steps, v_is_limited
-    from unnest(p_queues, p_counts) with ordinality as segment (name, count, ord)
+    from unnest(p_segments.queues, p_segments.counts)
+        with ordinality as segment (name, count, ord)
     left join lateral (
         select queues.id, queues.max_size > 0 as is_limited
         from queen.queues
@@ -104,7 +101,8 @@ begin
 
         -- 4. Give them up too if maxSize leaves no room.
         if not queen.queue_room_take_v1(
-                p_queues, p_counts, p_requests => array_fill(0, array[cardinality(p_queues)]),
+                p_segments.queues, p_segments.counts,
+                p_requests => array_fill(0, array[cardinality(p_segments.queues)]),
                 p_acked => '{}', p_acked_by => '{}')
         then
             raise sqlstate 'QT001';
@@ -116,12 +114,14 @@ begin
     end;
 
     -- 5. Lock the partitions, and store the segments.
-    v_ids := queen.sqs_partitions_lock_v1(p_queues, p_partitions, p_counts);
+    v_ids := queen.sqs_partitions_lock_v1(
+        p_segments.queues, p_segments.partitions, p_segments.counts);
     select array_agg(stored.base_offset order by stored.ordinal),
            array_agg(stored.created_at order by stored.ordinal)
     into v_bases, v_times
     from queen.log_allocate_v1(
-        v_ids, p_counts, p_hashes, p_blobs, p_request_id => null, p_unlimited => not v_is_limited
+        queen.segments_by_id_v1(v_ids, p_segments.counts, p_segments.hashes), p_blobs,
+        p_request_id => null, p_unlimited => not v_is_limited
     ) as stored;
 
     -- 6. Record each message's time and offset with its key, for the answer to a duplicate.
@@ -129,7 +129,7 @@ begin
     update queen.sqs_keys dedup_key
     set created_at = v_times[message.segment],
         "offset" = v_bases[message.segment] + message.step,
-        partition_hash = queen.partition_hash_v1(p_partitions[message.segment])
+        partition_hash = queen.partition_hash_v1(p_segments.partitions[message.segment])
     from unnest(v_queue_ids, p_keys, v_segments, v_steps)
         with ordinality as message (queue_id, digest, segment, step, ord)
     cross join lateral (

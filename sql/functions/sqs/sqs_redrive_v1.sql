@@ -1,7 +1,6 @@
 -- sqs_redrive_v1: completes a leased message and stores its copy in another queue, both or neither.
 --
--- Parameters: p_counts, p_hashes, p_blobs  as of log_allocate_v1: one segment with the copy, which
---                 keeps the transaction id
+-- Parameters: p_segments, p_blobs  one segment with the copy, which keeps the transaction id
 --             p_target  a stored name. It must belong to the caller's tenant, but a queues claim
 --                 does not apply.
 --             p_label   the copy's partition, unless the target is a job queue
@@ -18,8 +17,7 @@
 -- Locks, in order: those of queue_room_take_v1, its row of flow_jobs, those of
 --             sqs_partitions_lock_v1 and log_transaction_acks_v2
 create or replace function queen.sqs_redrive_v1(
-    p_counts int[],
-    p_hashes bytea[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_target text,
     p_label text,
@@ -38,13 +36,14 @@ as $$
 declare
     c_ack constant queen.cursor_acks := (1,
                                          queen.scope_partition_v1(p_partition_id),
-                                         '__QUEUE_MODE__', p_lease, p_offset, 1, p_hashes[1], 'c',
-                                         null);
+                                         '__QUEUE_MODE__', p_lease, p_offset, 1,
+                                         p_segments.hashes[1], 'c', null);
     v_ids uuid[];
     v_sqs jsonb;
 begin
     select queen.spread_partition_v1(
-        q.name, case when q.lease_scope = 'message' then 'Default' else p_label end, p_hashes[1]),
+        q.name, case when q.lease_scope = 'message' then 'Default' else p_label end,
+        p_segments.hashes[1]),
         q.sqs
     into copy_partition, v_sqs
     from queen.queues q
@@ -56,13 +55,14 @@ begin
             (select s.name from queen.log_queue_of_v1(queen.job_partition_v1(p_partition_id)) as s))
     then
         outcome := 'denied';
-    elsif not queen.queue_room_take_v1(array[p_target], p_counts, '{0}', '{}', '{}') then
+    elsif not queen.queue_room_take_v1(array[p_target], p_segments.counts, '{0}', '{}', '{}') then
         outcome := 'full';
     else
         update queen.flow_jobs f
         set redriven = true
         where f.partition_id = queen.job_partition_v1(p_partition_id) and f."offset" = p_offset;
-        v_ids := queen.sqs_partitions_lock_v1(array[p_target], array[copy_partition], p_counts);
+        v_ids := queen.sqs_partitions_lock_v1(
+            array[p_target], array[copy_partition], p_segments.counts);
         perform queen.log_transaction_acks_v2(array[p_lease], array[c_ack], null, false, false);
         -- The ack has counted the message as completed, but it is a dead letter.
         insert into queen.count_changes (group_id, messages)
@@ -71,7 +71,9 @@ begin
              queen.log_group_v1(catalog.queue_id, c_ack.consumer_group) as reader;
         select 'moved', v_ids[1], a.base_offset
         into strict outcome, copy_partition_id, copy_offset
-        from queen.log_allocate_v1(v_ids, p_counts, p_hashes, p_blobs, null) as a;
+        from queen.log_allocate_v1(
+            queen.segments_by_id_v1(v_ids, p_segments.counts, p_segments.hashes), p_blobs,
+            null) as a;
     end if;
 exception when sqlstate 'QT002' then
     outcome := 'lost';

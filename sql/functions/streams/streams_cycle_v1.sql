@@ -5,7 +5,7 @@
 --                            answered from its record and not done again
 --             p_query_id, p_partition_id, p_group  NULL ids are unknown ones
 --             p_types, p_keys, p_values, p_window_ends  as for streams_state_apply_v1
---             p_queues .. p_verified_ids, p_verified_at .. p_tell  the segments, as for log_push_multi_v1
+--             p_segments, p_blobs, p_tell  as of log_push_multi_v1
 --             p_ok       NULL = no ack; else with p_lease, p_count, p_release as for streams_ack_v1
 -- Returns:    a row per segment (ordinal .. behind, as log_push_multi_v1 answers), then one without ordinal:
 --             error, queue_name (of the source), ack_count, lease_released. With an error nothing has happened. It
@@ -17,20 +17,24 @@
 -- Locks, in order: those of log_push_multi_v1, the source's log_catalog row KEY SHARE (the partition is not
 --             deleted meanwhile), the log_consumers row FOR UPDATE (also without an ack, if it exists), the query's row KEY SHARE, the
 --             queen.stream_cycles row, state rows.
-create or replace function queen.streams_cycle_v1(p_request_id uuid, p_retry boolean, p_query_id uuid,
-                                                  p_partition_id uuid, p_group text, p_types text[],
-                                                  p_keys text[], p_values text[],
-                                                  p_window_ends double precision[], p_queues text[],
-                                                  p_partitions text[], p_counts int[], p_hashes bytea[],
-                                                  p_verified bigint[], p_blobs bytea[], p_verified_from bigint[],
-                                                  p_verified_ids uuid[], p_ok boolean, p_lease text,
-                                                  p_count int, p_release boolean,
-                                                  p_verified_at timestamptz[],
-                                                  p_unverified_at timestamptz[],
-                                                  p_suspect_segments int[],
-                                                  p_suspect_items int[],
-                                                  p_suspect_counts int[],
-                                                  p_suspect_offsets bigint[], p_tell int)
+create or replace function queen.streams_cycle_v1(
+    p_segments queen.segments,
+    p_blobs bytea[],
+    p_request_id uuid,
+    p_retry boolean,
+    p_tell int,
+    p_query_id uuid,
+    p_partition_id uuid,
+    p_group text,
+    p_types text[],
+    p_keys text[],
+    p_values text[],
+    p_window_ends double precision[],
+    p_ok boolean,
+    p_lease text,
+    p_count int,
+    p_release boolean
+)
 returns table (ordinal int, status int, base_offset bigint, partition_id uuid, dup_index int[],
                dup_offset bigint[], created_at timestamptz, accepted boolean, told bytea, unknown_at timestamptz,
                behind boolean, error text, queue_name text, ack_count int, lease_released boolean)
@@ -87,13 +91,10 @@ begin
             raise exception 'repeat' using errcode = 'QS002';
         end if;
 
-        if cardinality(p_queues) > 0 then
+        if cardinality(p_segments.queues) > 0 then
             for v_push in
-                select m.* from queen.log_push_multi_v1(p_queues, p_partitions, p_counts, p_hashes, p_verified,
-                                                        p_blobs, p_request_id, false, p_verified_from,
-                                                        p_verified_ids, p_verified_at, p_unverified_at,
-                                                        p_suspect_segments, p_suspect_items, p_suspect_counts,
-                                                        p_suspect_offsets, p_tell) as m
+                select m.*
+                from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, false, p_tell) as m
                 order by m.ordinal
             loop
                 v_again := v_again or v_push.status <> 1;

@@ -1,6 +1,6 @@
 -- log_push_delayed_v1: stores the delayed items of a push.
 --
--- Parameters: p_queues .. p_tell  probes, as of log_push_multi_v1. There is no p_retry, because a
+-- Parameters: p_segments .. p_tell  probes, as of log_push_multi_v1. There is no p_retry, because a
 --                 timer knows its own message.
 --             p_timer_*           as log_timers_apply_v1
 --             p_new_ids           the broker has just made every transaction id, so the log has
@@ -12,21 +12,9 @@
 -- Tables:     those of log_timers_apply_v1, log_push_multi_v1 and push_repeats_settle_v1
 -- Locks, in order: those of log_timers_apply_v1, queues_take_delays_v1 and log_push_multi_v1
 create or replace function queen.log_push_delayed_v1(
-    p_queues text[],
-    p_partitions text[],
-    p_counts int[],
-    p_hashes bytea[],
-    p_verified bigint[],
+    p_segments queen.segments,
     p_blobs bytea[],
     p_request_id uuid,
-    p_verified_from bigint[],
-    p_verified_ids uuid[],
-    p_verified_at timestamptz[],
-    p_unverified_at timestamptz[],
-    p_suspect_segments int[],
-    p_suspect_items int[],
-    p_suspect_counts int[],
-    p_suspect_offsets bigint[],
     p_tell int,
     p_timer_ops text[],
     p_timer_queues text[],
@@ -77,14 +65,15 @@ begin
         p_timer_ops, p_timer_queues, p_timer_keys, p_timer_partitions, p_timer_delays_us,
         p_timer_txns, p_timer_ids, p_timer_hashes, p_timer_blobs,
         p_now => null, p_retries => true, p_flows => p_timer_flows,
-        p_creates_jobs => queen.job_partition_name_v1() = all (p_partitions)) as timer;
+        p_creates_jobs => queen.job_partition_name_v1() = all (p_segments.partitions)) as timer;
 
     -- 2. Create the queues, and make later pushes to them look for waiting timers.
-    perform queen.queues_take_delays_v1(p_queues, p_partitions);
+    perform queen.queues_take_delays_v1(p_segments.queues, p_segments.partitions);
 
     -- 3. New ids cannot repeat a message, so create the partitions and answer at once.
     if p_new_ids then
-        perform queen.push_partitions_v1(p_queues, p_partitions, p_counts, p_unlimited => false);
+        perform queen.push_partitions_v1(
+            p_segments.queues, p_segments.partitions, p_segments.counts, p_unlimited => false);
         postpones := false;
         for i in 1 .. cardinality(v_statuses) loop
             timer_status := v_statuses[i];
@@ -97,13 +86,7 @@ begin
     -- 4. Look for the ids in the log. Return each probe's row, and collect those with duplicates.
     for v_row in
         select *
-        from queen.log_push_multi_v1(
-            p_queues, p_partitions, p_counts, p_hashes, p_verified, p_blobs, p_request_id,
-            p_retry => false, p_verified_from => p_verified_from, p_verified_ids => p_verified_ids,
-            p_verified_at => p_verified_at, p_unverified_at => p_unverified_at,
-            p_suspect_segments => p_suspect_segments, p_suspect_items => p_suspect_items,
-            p_suspect_counts => p_suspect_counts, p_suspect_offsets => p_suspect_offsets,
-            p_tell => p_tell)
+        from queen.log_push_multi_v1(p_segments, p_blobs, p_request_id, false, p_tell)
     loop
         if v_row.dup_index is not null then
             v_probes := v_probes || v_row;
@@ -117,7 +100,8 @@ begin
         select array_agg(repeated.message_id) filter (where repeated.postponers = '{}'),
                array_agg(repeated.message_id) filter (where repeated.postponers <> '{}')
         into v_logged, v_postponed
-        from queen.push_repeats_settle_v1(p_queues, p_partitions, p_hashes, v_probes) as repeated;
+        from queen.push_repeats_settle_v1(
+            p_segments.queues, p_segments.partitions, p_segments.hashes, v_probes) as repeated;
     end if;
 
     -- 6. Return a row for each timer.

@@ -112,7 +112,8 @@ begin
 
     if v_queues is not null then
         for queue, partition, fired, partition_id, last_offset in
-            select * from queen.log_timers_store_v1(v_queues, v_partitions, v_counts, v_hashes, v_blobs)
+            select * from queen.log_timers_store_v1(
+                queen.segments_by_name_v1(v_queues, v_partitions, v_counts, v_hashes), v_blobs)
         loop
             return next;
             v_ids := v_flows -> array[queue, partition]::text;

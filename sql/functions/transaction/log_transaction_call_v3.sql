@@ -4,9 +4,10 @@
 --             p_retry      an earlier try under this id may have committed, or may still come
 --             p_kv         operations on keys
 --             p_timers     timers to set or cancel, and delayed pushes
---             p_pushes     the segments to store, their conditions, and unique keys
---             p_timer_blobs, p_push_blobs  the compressed messages of those two parts, aligned
---                          with them. In a row they would be copied twice more.
+--             p_segments   as of log_push_multi_v1: those to store, and then the probes
+--             p_pushes     their conditions, and unique keys
+--             p_timer_blobs, p_push_blobs  the compressed messages of the timers and the segments,
+--                          aligned with them. In a row they would be copied twice more.
 --             p_acks       the acks by cursor, and the leases that the request names
 --             p_letters    the messages that the acks turn into dead letters, after QT003
 --             p_positions  cursors to set after the acks, as of positions_rows_v1; NULL = none
@@ -54,6 +55,7 @@ create or replace function queen.log_transaction_call_v3(
     p_kv queen.kv_part,
     p_timers queen.timers_part,
     p_timer_blobs bytea[],
+    p_segments queen.segments,
     p_pushes queen.pushes_part,
     p_push_blobs bytea[],
     p_acks queen.acks_part,
@@ -175,7 +177,8 @@ begin
                 ));
         end if;
         if p_positions is not null then
-            perform queen.positions_prepare_v1(p_positions, p_pushes.queues, p_pushes.partitions);
+            perform queen.positions_prepare_v1(
+                p_positions, p_segments.queues, p_segments.partitions);
         end if;
         if cardinality(p_acks.leases) = 0 and '' = any (p_acks.workers) then
             perform queen.log_cursors_ensure_v1(
@@ -184,10 +187,10 @@ begin
         end if;
 
         -- 6. Store the pushes.
-        if cardinality(p_pushes.queues) > 0 then
+        if cardinality(p_segments.queues) > 0 then
             if 0 <= any (p_pushes.previous_offsets) then
                 v_changed := queen.appends_history_check_v1(
-                    p_pushes.queues, p_pushes.partitions, p_pushes.previous_offsets,
+                    p_segments.queues, p_segments.partitions, p_pushes.previous_offsets,
                     p_pushes.previous_ts);
             end if;
             select jsonb_agg(
@@ -212,14 +215,7 @@ begin
                        filter (where pushed.partition_id <> c_ids[pushed.ordinal])
             into v_pushes, v_found, v_limited, v_conflict, v_replaced
             from queen.log_push_multi_v1(
-                p_pushes.queues, p_pushes.partitions, p_pushes.counts, p_pushes.hashes,
-                p_pushes.verified, p_push_blobs, p_request_id, p_retry => false, p_tell => 0,
-                p_verified_from => p_pushes.verified_from, p_verified_ids => p_pushes.verified_ids,
-                p_verified_at => p_pushes.verified_at, p_unverified_at => p_pushes.unverified_at,
-                p_suspect_segments => p_pushes.suspect_segments,
-                p_suspect_items => p_pushes.suspect_items,
-                p_suspect_counts => p_pushes.suspect_counts,
-                p_suspect_offsets => p_pushes.suspect_offsets,
+                p_segments, p_push_blobs, p_request_id, p_retry => false, p_tell => 0,
                 p_unlimited => cardinality(p_limits.queues) = 0) as pushed;
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';
@@ -240,11 +236,11 @@ begin
                 with kept as (
                     select repeated.*
                     from queen.push_repeats_settle_v1(
-                        p_pushes.queues, p_pushes.partitions, p_pushes.hashes,
+                        p_segments.queues, p_segments.partitions, p_segments.hashes,
                         array(
                             select probe
                             from unnest(v_found) as probe
-                            where p_pushes.counts[probe.ordinal] = 0
+                            where p_segments.counts[probe.ordinal] = 0
                         )) as repeated
                     where repeated.postponers <> '{}'
                 )

@@ -16,6 +16,7 @@ declare
     c_hash constant bytea[] := array[decode(repeat('00', 16), 'hex')];
     c_bytes constant int := 1 << 20;
     q record;
+    v_segments queen.segments;
 begin
     if p_lane = 'flusher' and p_jobs then
         perform queen.job_complete_v1('{}', '{}', '{}', '{}', '{}', '{}', '{}');
@@ -29,9 +30,10 @@ begin
     end if;
 
     q := queen.warm_queue_v1(p_jobs);
+    v_segments := queen.segments_by_id_v1(q.ids, '{1}', c_hash);
     if p_lane = 'push' then
         perform queen.log_push_multi_v1(
-            q.queues, '{other}', '{1}', c_hash, '{-1}', '{x}', null, false,
+            queen.segments_by_name_v1(q.queues, '{other}', '{1}', c_hash), '{x}', null, false,
             p_tell => 1,
             p_unlimited => true)
         from generate_series(1, 2);
@@ -39,11 +41,11 @@ begin
             1 .. 2
         loop -- one job, and several
             perform queen.log_push_lease_v1(
-                q.ids, array[n],
-                array[decode(repeat('00', 16 * n), 'hex')],
-                '{x}', null, null, null, null, null, '{g}', '{1}', '{0}', '{w}',
+                queen.segments_by_id_v1(
+                    q.ids, array[n], array[decode(repeat('00', 16 * n), 'hex')]),
+                '{x}', null, '{g}', '{1}', '{0}', '{w}',
                 p_jobs => '{1}',
-                p_segments => '{1}',
+                p_awaited => '{1}',
                 p_spare => '{0}');
         end loop;
     elsif p_lane = 'pop' then
@@ -51,7 +53,7 @@ begin
             1 .. 3
         loop -- the general claim, the short one of a job, and one that finds nothing
             if n < 3 then
-                perform queen.log_allocate_v1(q.ids, '{1}', c_hash, '{x}', null);
+                perform queen.log_allocate_v1(v_segments, '{x}', null);
             end if;
             perform queen.log_pop_ready_v1(q.queues, '{g}', 100, '{-infinity}');
             perform queen.log_pop_multi_v1(
@@ -67,7 +69,7 @@ begin
     elsif p_jobs then
         perform queen.job_ack_v1(q.ids[1], 'g', 'w', '{0}', c_hash, '{failed}', null, null);
     else
-        perform queen.log_allocate_v1(q.ids, '{1}', c_hash, '{x}', null);
+        perform queen.log_allocate_v1(v_segments, '{x}', null);
         perform queen.log_pop_one_v1('{1}', q.ids, '{g}', '{1}', '{0}', '{w}', '{f}', q.queues);
         perform queen.log_ack_by_hash_v1(q.ids[1], 'g', 'w', c_hash, '{failed}');
     end if;

@@ -16,10 +16,10 @@
 
 #define POP_HANDOVER_ARGS                                                                          \
     "p_groups => " POP_IF_LABELLED(                                                                \
-        "$11", "null", "$17", "$18",                                                               \
-        "$19") ", p_budgets => $12,"                                                               \
-               " p_lease_seconds => $13, p_workers => $14, p_chosen => $15, p_jobs => $16,"        \
-               " p_segments => $20, p_spare => $21, p_most_bytes => $22"
+        "$5", "null", "$11", "$12",                                                                \
+        "$13") ", p_budgets => $6,"                                                                \
+               " p_lease_seconds => $7, p_workers => $8, p_chosen => $9, p_jobs => $10,"           \
+               " p_awaited => $14, p_spare => $15, p_most_bytes => $16"
 #define POP_HANDOVER_TYPES                                                                         \
     PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY,      \
         PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_INT4_ARRAY, PG_INT4
