@@ -55,14 +55,14 @@ static void reader_rested(struct loop_timer *timer)
 static void read_build(struct pg_job *job, struct pg_params *params)
 {
     const struct dedup_reader *d = TABLE_OWNER(job, struct dedup_reader, read);
-    const struct dedup_vouch *known = &d->want.known;
-    pg_param_uuid(params, &known->partition_id);
+    const struct dedup_vouch *vouch = &d->want.vouch;
+    pg_param_uuid(params, &vouch->partition_id);
     if (d->want.below)
-        pg_param_int8(params, known->from);
+        pg_param_int8(params, vouch->from);
     else
         pg_param_null(params);
-    pg_param_int8(params, known->upto);
-    pg_param_int8(params, known->upto_us - CLOCK_PG_EPOCH_US);
+    pg_param_int8(params, vouch->upto);
+    pg_param_int8(params, vouch->upto_us - CLOCK_PG_EPOCH_US);
     pg_param_int4(params, STEP_HASHES);
 }
 

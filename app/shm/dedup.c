@@ -508,7 +508,7 @@ bool dedup_wanted(struct shm *shm, struct dedup_want *out)
         dedup_leave(&v);
         if (!known)
             continue;
-        out->known = record_vouch(&r);
+        out->vouch = record_vouch(&r);
         out->below = dedup_tables_have_room(shm);
         return true;
     }
@@ -518,20 +518,20 @@ bool dedup_wanted(struct shm *shm, struct dedup_want *out)
 void dedup_learn_above(struct shm *shm, const struct dedup_want *want, struct slice hashes,
                        int64_t created_us)
 {
-    struct dedup_news news = {.partition_id = want->known.partition_id,
-                              .base = want->known.upto + 1,
+    struct dedup_news news = {.partition_id = want->vouch.partition_id,
+                              .base = want->vouch.upto + 1,
                               .created_us = created_us,
                               .stored = hashes,
                               .accepted = true,
                               .behind = true};
-    learn(shm, want->partition, &want->known, &news);
+    learn(shm, want->partition, &want->vouch, &news);
 }
 
 void dedup_learn_below(struct shm *shm, const struct dedup_want *want, struct slice hashes,
                        int64_t unknown_us)
 {
-    const struct dedup_rows rows = {want->known.from - (int64_t)(hashes.n / TXN_HASH_SIZE), hashes,
-                                    want->known.unknown_us};
+    const struct dedup_rows rows = {want->vouch.from - (int64_t)(hashes.n / TXN_HASH_SIZE), hashes,
+                                    want->vouch.unknown_us};
     struct dedup_marks marks = {0};
     bool found;
     if (!rows_store(shm, want->partition, &rows, &marks))
@@ -542,7 +542,7 @@ void dedup_learn_below(struct shm *shm, const struct dedup_want *want, struct sl
         next = *r;
         record_forget(shm, &next);
     }
-    if (next.born == want->known.record && next.from == want->known.from) {
+    if (next.born == want->vouch.record && next.from == want->vouch.from) {
         next.from = rows.first;
         next.unknown_us = unknown_us;
         record_extend(&v, r, &next, &marks);

@@ -1,6 +1,6 @@
 /* The dedup index: where the transaction hashes of a partition may stand, so that a push tells SQL
  * which offsets it need not search, and which single ones to look at. It never decides: SQL looks
- * at every suspect, under the partition's lock. See shm/README.md. */
+ * at every suspect, under the partition's lock. See store/README.md. */
 #ifndef SHM_DEDUP_H
 #define SHM_DEDUP_H
 
@@ -73,13 +73,13 @@ void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition
 
 struct dedup_want {
     uint64_t partition; /* hash of the names */
-    struct dedup_vouch known;
+    struct dedup_vouch vouch;
     bool below; /* there is room for older hashes; those above are always wanted */
 };
 /* A partition that the index was found to be behind on; false: none. Each is handed out once, until
  * it is found to be behind again. */
 [[nodiscard]] bool dedup_wanted(struct shm *shm, struct dedup_want *out);
-/* These hashes stand right above what the want says is known; the last was created at created_us.
+/* These hashes stand right above the want's vouch; the last was created at created_us.
  * The partition is wanted again. */
 void dedup_learn_above(struct shm *shm, const struct dedup_want *want, struct slice hashes,
                        int64_t created_us);

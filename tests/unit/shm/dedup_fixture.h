@@ -249,22 +249,22 @@ static inline void read_up(struct fixture *f, int64_t step)
     struct txn_hash hashes[BATCH_MAX];
     for (int steps = 0; steps < 50 && dedup_wanted(f->shm, &want); steps++) {
         struct model_partition *p = f->model->partitions;
-        while (!uuid_equal(&want.known.partition_id, &p->id))
+        while (!uuid_equal(&want.vouch.partition_id, &p->id))
             p++;
         model_lock(p);
-        int64_t first = want.known.upto + 1, end = p->count;
+        int64_t first = want.vouch.upto + 1, end = p->count;
         bool above = first < end;
         if (above) {
             end = end - first > step ? first + step : end;
         } else {
-            end = want.below ? want.known.from : 0;
+            end = want.below ? want.vouch.from : 0;
             first = end > step ? end - step : 0;
         }
         for (int64_t row = first; row < end; row++)
             hashes[row - first] = hash_of(p->ids[row]);
         int64_t last_us = end > 0 ? p->created[end - 1] : 0;
         int64_t unknown_us = first > 0 ? p->created[first - 1] : 0;
-        bool same = want.known.upto < p->count && p->created[want.known.upto] == want.known.upto_us;
+        bool same = want.vouch.upto < p->count && p->created[want.vouch.upto] == want.vouch.upto_us;
         shm_unlock(&p->lock);
         if (same && above)
             dedup_learn_above(f->shm, &want, bytes_of(hashes, (size_t)(end - first)), last_us);
