@@ -1877,19 +1877,19 @@ create type queen.served_segment as (
 -- The segments of one write, as aligned arrays. Their blobs travel beside them, because a row would copy those.
 -- A function says whether it needs names or ids, and other fields may be NULL. app/store/README.md explains vouches and suspects.
 create type queen.segments as (
-    counts int[],                    -- of messages
-    hashes bytea[],                  -- 16 bytes for each message
+    counts int[],             -- of messages
+    hashes bytea[],           -- 16 bytes for each message
     queues text[],
     partitions text[],
-    partition_ids uuid[],            -- beside names: the partition that the vouch is for
+    partition_ids uuid[],     -- beside names: the partition that the vouch is for
     vouch_from bigint[],
-    vouch_upto bigint[],             -- -1 = the vouch covers nothing
+    vouch_upto bigint[],      -- -1 = the vouch covers nothing
     vouch_upto_at timestamptz[],
     vouch_unknown_at timestamptz[],
-    suspect_segments int[],          -- from 1. The last four have an element for each run of suspects.
-    suspect_items int[],             -- the run's first message in its segment, from 0
+    suspect_segments int[],   -- from 1. The last four have an element for each run of suspects.
+    suspect_items int[],      -- the run's first message in its segment, from 0
     suspect_counts int[],
-    suspect_offsets bigint[]         -- where that message may be
+    suspect_offsets bigint[]  -- where that message may be
 );
 
 -- A pushed message that becomes a timer (log_timers_push_v1). Most fields are the columns of log_timers.

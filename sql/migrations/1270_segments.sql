@@ -7,9 +7,6 @@ create type queen.segments as (
     suspect_segments int[], suspect_items int[], suspect_counts int[], suspect_offsets bigint[]
 );
 
--- This also drops the functions that take them. Their files have changed, so they are made anew.
-drop type queen.vouch, queen.suspects cascade;
-
 alter type queen.pushes_part
     drop attribute queues, drop attribute partitions, drop attribute counts, drop attribute hashes,
     drop attribute verified_ids, drop attribute verified_from, drop attribute verified,

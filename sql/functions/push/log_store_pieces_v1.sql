@@ -3,7 +3,7 @@
 --
 -- Parameters: p_base, p_created_at, p_epoch  as allocated for the whole blob
 --             p_request_id          goes into the first hash row only, whose base a retry reports
---             p_hashes, p_blob      as of log_allocate_v1; app/log/segment.h describes the pieces
+--             p_hashes, p_blob      of one segment; app/log/segment.h describes the pieces
 -- Returns:    true
 -- Raises:     22023 if the pieces do not add up to the blob and its hashes
 -- Tables:     log_segments, log_txns (insert)

@@ -1,6 +1,6 @@
 -- push_additions_note_v1: records the segments that go to queues with maxSize as additions.
 --
--- Parameters: as of log_allocate_v1
+-- Parameters: the fields of queen.segments
 -- Tables:     log_catalog, queues (read), that of queue_size_add_v1
 -- Locks:      none
 create or replace function queen.push_additions_note_v1(p_partition_ids uuid[], p_counts int[])

@@ -1,6 +1,6 @@
 -- push_probes_fence_v1: keeps concurrent pushes from missing a queue's first delayed items.
 --
--- Parameters: as of log_push_multi_v1; p_ids  the partition of each segment
+-- Parameters: the fields of queen.segments; p_ids  the partition of each segment
 -- Tables:     log_partitions (update), queues (read)
 -- Locks:      none; the caller holds the partitions
 create or replace function queen.push_probes_fence_v1(p_ids uuid[], p_queues text[], p_counts int[])

@@ -32,6 +32,8 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 #variable_conflict use_column
 declare
+    -- A subscript into the field would scan it.
+    c_partitions constant text[] := p_segments.partitions;
     c_window constant interval := '300 seconds';
     c_now constant timestamptz := clock_timestamp();
     v_queue_ids uuid[]; -- by place, as are the next two
@@ -114,8 +116,7 @@ begin
     end;
 
     -- 5. Lock the partitions, and store the segments.
-    v_ids := queen.sqs_partitions_lock_v1(
-        p_segments.queues, p_segments.partitions, p_segments.counts);
+    v_ids := queen.sqs_partitions_lock_v1(p_segments);
     select array_agg(stored.base_offset order by stored.ordinal),
            array_agg(stored.created_at order by stored.ordinal)
     into v_bases, v_times
@@ -129,7 +130,7 @@ begin
     update queen.sqs_keys dedup_key
     set created_at = v_times[message.segment],
         "offset" = v_bases[message.segment] + message.step,
-        partition_hash = queen.partition_hash_v1(p_segments.partitions[message.segment])
+        partition_hash = queen.partition_hash_v1(c_partitions[message.segment])
     from unnest(v_queue_ids, p_keys, v_segments, v_steps)
         with ordinality as message (queue_id, digest, segment, step, ord)
     cross join lateral (

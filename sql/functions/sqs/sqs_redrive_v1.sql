@@ -62,7 +62,8 @@ begin
         set redriven = true
         where f.partition_id = queen.job_partition_v1(p_partition_id) and f."offset" = p_offset;
         v_ids := queen.sqs_partitions_lock_v1(
-            array[p_target], array[copy_partition], p_segments.counts);
+            queen.segments_by_name_v1(
+                array[p_target], array[copy_partition], p_segments.counts, p_segments.hashes));
         perform queen.log_transaction_acks_v2(array[p_lease], array[c_ack], null, false, false);
         -- The ack has counted the message as completed, but it is a dead letter.
         insert into queen.count_changes (group_id, messages)

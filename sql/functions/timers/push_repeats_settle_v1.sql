@@ -1,7 +1,7 @@
 -- push_repeats_settle_v1: of the delayed pushes that this transaction has set and whose ids the log
 -- has, keeps the postponements (README.md) and deletes the others.
 --
--- Parameters: p_queues, p_partitions, p_hashes  as of log_push_multi_v1
+-- Parameters: p_queues, p_partitions, p_hashes  the fields of queen.segments
 --             p_probes  its rows for the probes with duplicates
 --             p_overdue  messages whose time was in the future at their push, and may have come
 --                 since

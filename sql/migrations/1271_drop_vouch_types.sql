@@ -1,0 +1,3 @@
+-- follows the functions
+-- queen.segments has their fields.
+drop type queen.vouch, queen.suspects;
