@@ -58,6 +58,9 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     signal(other.processes(), 'SIGCONT');
     const doctor = () => run('queenctl', ['doctor'], options).catch((error) => error.message);
     await until(async () => /^error: +old hosts: .*too old for the schema/m.test(await doctor()), 'the doctor names the host that has missed the migration');
+    const onOther = new Queen(other);
+    t.after(() => onOther.close());
+    assert.equal((await onOther.pushItems([{ queue: 'kept', payload: 1 }])).json[0].status, 'failed', 'it stores no push');
     await other.down();
     await assert.rejects(other.up(), /Queen 2.0.0 or later is required/);
 });
