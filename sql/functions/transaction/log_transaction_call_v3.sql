@@ -40,15 +40,10 @@
 --             done nothing. A refused retry is recorded too, so that an earlier try that arrives
 --             later fails on the primary key.
 -- Tables:     request_outcomes (read, insert), and those of the functions called
--- Locks, in order, by step:
---             1     advisory, on the request id
---             2     kv, ascending by (namespace, key)
---             3     log_timers, ascending by (queue, timer_key)
---             4     advisory, on the queues with maxSize
---             5, 6  queues and log_groups, then log_partitions ascending by id
---             7, 8  log_consumers, ascending by (partition_id, consumer_group), then log_jobs
---             11    those of retry_timer_change_v1, whose cursor can be out of order
---             12    those of job_keys_hold_v1, which are out of order and so have a timeout
+-- Locks, in order: advisory, on the request id; kv; log_timers; advisory, on the queues with
+--             maxSize; queues; log_groups; log_partitions; log_consumers; log_jobs. That is the
+--             lock order of sql/README.md. Last come those of retry_timer_change_v1, whose cursor
+--             can be out of order, and of job_keys_hold_v1, which are and so have a timeout.
 create or replace function queen.log_transaction_call_v3(
     p_request_id uuid,
     p_retry boolean,
