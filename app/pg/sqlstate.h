@@ -9,6 +9,7 @@
 #define SQLSTATE_POP_GROUP_FILTERED "QP003"
 
 /* Key/value, timers and schedules */
+#define SQLSTATE_KV_PRECONDITION   "QK003"
 #define SQLSTATE_SWITCHED_OFF      "QS001"
 #define SQLSTATE_FIRST_TICK_PASSED "QS003"
 #define SQLSTATE_TIMER_NOT_OWN     "QS005"

@@ -175,7 +175,7 @@ select is(pg_temp.acks('x4@w x4b:dlq|nowhere x:completed', p_dead => '1@1') ~ '^
           'rolled back, no dead letter is left');
 
 -- riders
-select is((select refusal from pg_temp.txn('k/p:a', p_kv => '[{"op":"putIfAbsent","ns":"n","key":"k","forever":true,"required":true}]', p_kv_values => array['7'])) ~ '^23514 kv_precondition_failed: operation 0: exists .*"reason":"exists"',
+select is((select refusal from pg_temp.txn('k/p:a', p_kv => '[{"op":"putIfAbsent","ns":"n","key":"k","forever":true,"required":true}]', p_kv_values => array['7'])) ~ '^QK003 kv_precondition_failed: operation 0: exists .*"reason":"exists"',
           true, 'a lost required');
 select is(pg_temp.pid('k'), null, 'undoes the rest');
 select matches(pg_temp.raises($$select * from pg_temp.txn('k/p:a', p_kv => '[{"op":"getPrefix","ns":"n","prefix":"k"}]', p_kv_values => array[null::text])$$), '^22023 kv_get_prefix', 'a malformed rider is an error');

@@ -51,7 +51,7 @@ from (values
     ('a retry that comes first', '{retry}', 'true', '"released": true'),
     ('a failed precondition', '{kv,ops,0}',
      '{"op": "put", "ns": "n", "key": "k", "forever": true, "expect": 7, "required": true}',
-     '^23514'),
+     '^QK003'),
     ('a duplicate', '{segments,hashes,0}', to_jsonb(pg_temp.hash('old')), '^QT001'),
     ('another lease', '{acks,workers,0}', '"other"', '^QT002'),
     ('a dead letter without its message', '{acks,statuses,0}', '"d"', '^QT003'),

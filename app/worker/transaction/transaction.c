@@ -85,6 +85,7 @@ enum action {
     ANSWER_COMMIT,
     REFUSE,
     REFUSE_ACK,
+    REFUSE_PRECONDITION,
     FAIL, /* the statement has raised an error, or got no answer */
     /* These may lead to another attempt. */
     READ_DEAD_LETTERS,
@@ -102,6 +103,7 @@ static const struct rule {
     const char *reason;
 } rules[] = {
     {SQLSTATE_MISALIGNED, FAIL, "misaligned"},
+    {SQLSTATE_KV_PRECONDITION, REFUSE_PRECONDITION, "kv_precondition"},
     {SQLSTATE_DUPLICATE, DROP_DUPLICATES, "duplicate"},
     {SQLSTATE_ACK_REFUSED, REFUSE_ACK, "rejected_ack"},
     {SQLSTATE_NEEDS_DEAD_LETTERS, READ_DEAD_LETTERS, NULL},
@@ -113,8 +115,8 @@ static const struct rule {
     {SQLSTATE_CONFLICT, CHECK_CONFLICT, NULL},
 };
 
-/* SQL returns the code of a rollback in a column, and raises any other. The only rollback without a
- * row is PostgreSQL's own check_violation, which means that a key/value precondition has failed. */
+/* SQL returns the code of a rollback in a column, and raises any other. A code without a row in
+ * `rules` is an error of the database, whichever way it came. */
 static struct rule rule_of(const struct pg_outcome *outcome)
 {
     const PGresult *r = outcome->result;
@@ -125,8 +127,7 @@ static struct rule rule_of(const struct pg_outcome *outcome)
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
         if (slice_is(code, rules[i].sqlstate) && failed == (rules[i].action == FAIL))
             return rules[i];
-    return failed ? (struct rule){.action = FAIL, .reason = "db_error"}
-                  : (struct rule){.action = REFUSE, .reason = "kv_precondition"};
+    return (struct rule){.action = failed ? FAIL : REFUSE, .reason = "db_error"};
 }
 
 static void resume(struct transaction *t);
@@ -427,7 +428,8 @@ static void on_rolled_back(struct transaction *t, struct rule rule, const PGresu
         transaction_diagnose(t);
     } else {
         (void)err_set(&t->result.refusal.text, "%.*s", SLICE_ARGS(error));
-        t->result.refusal.precondition = detail;
+        if (rule.action == REFUSE_PRECONDITION)
+            t->result.refusal.precondition = detail;
         transaction_refuse(t);
     }
 }

@@ -8,7 +8,7 @@
 --             p_in_transaction  rider of a transaction: 64 operations, 256 keys, no getPrefix
 -- Returns:    per operation the JSON text of its result, without "index"
 -- Raises:     as kv_check_v1; QS001 kv_disabled when the operator's switch is off (deletions still
---             work); 23514 kv_precondition_failed when an operation with required:true does not apply
+--             work); QK003 kv_precondition_failed when an operation with required:true does not apply
 --             or a header's condition fails, with {"index","op","ns","key","reason","version","value"} as DETAIL
 -- Algorithm:  operations of one key in ascending (ns, key), then in input order; the reads of many keys
 --             after them, so they see the writes of their call.
@@ -90,7 +90,7 @@ begin
             select * into v_write from queen.kv_write_v1(v_op, p_values[v_index + 1], v_now);
             if not v_write.applied and (v_op -> 'required' = 'true' or v_write.reason = 'header') then
                 raise exception 'kv_precondition_failed: operation %: %', v_index, v_write.reason
-                    using errcode = '23514',
+                    using errcode = 'QK003',
                           detail = '{"index":' || v_index || ',"op":' || (v_op -> 'op')::text
                                    || ',"ns":' || (p_ops -> v_index -> 'ns')::text || ',"key":' || (v_op -> 'key')::text
                                    || ',"reason":"' || v_write.reason || '","version":' || v_write.version

@@ -18,7 +18,7 @@ declare
 begin
     begin
         v_results := queen.kv_apply_v1(p_ops, p_values, null, false);
-    exception when check_violation then
+    exception when sqlstate 'QK003' then
         get stacked diagnostics v_detail = pg_exception_detail;
         return query select null::int, v_detail;
         return;

@@ -19,7 +19,7 @@
 --             "acks":[as of log_transaction_acks_v2]}
 -- Refusals:   are returned and not raised, so that keys and values do not reach the server's log.
 --             Places in a detail count from 0.
---             23514  a key/value precondition has failed; the detail is that of kv_apply_v1
+--             QK003  a key/value precondition has failed; the detail is that of kv_apply_v1
 --             QT001  a pushed id is inside its dedup window: {"push","index":item in it,"off",
 --                    "all":[[push, index, off] of every such id]}. Postponements do not count
 --                    (timers/README.md). Or the id of a delayed push is in use:
@@ -362,7 +362,7 @@ begin
             'acks', coalesce(v_acks, '[]'));
         insert into queen.request_outcomes (request_id, outcome) values (p_request_id, v_outcome);
         outcome := v_outcome;
-    exception when check_violation or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003'
+    exception when sqlstate 'QK003' or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003'
         or sqlstate 'QT004' or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007'
         or sqlstate 'QT008' or sqlstate 'QT009'
     then
