@@ -547,7 +547,7 @@ void transaction_handle(const struct route_call *c)
             request_answer_overloaded(t->r);
         else if (t->result.refusal.status != PUSH_BINARY_WAITS)
             transaction_refuse(t);
-    } else if (req->entry_count + req->kv.count + req->timers.count + req->positions.count == 0) {
+    } else if (transaction_operation_count(req) == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
     } else if (request_input_accept(t->r) && !lacks_storage(t)) {
         resume(t);

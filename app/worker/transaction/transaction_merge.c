@@ -1,28 +1,7 @@
-/* Which transactions can be merged, their merged request, and the way back to a member. */
+/* The marks of a member, the merged request, and the way back to a member. */
 #include "worker/transaction/transaction_merge.h"
 
-/* The lease that a cursor's acks need; empty if none or unknown. A merged transaction states it
- * for each cursor, so that no member acks with a lease that only its neighbour named. */
-static struct slice cursor_lease(const struct txn_request *req, const struct txn_cursor *c)
-{
-    if (c->lease.n > 0)
-        return c->lease;
-    if (c->recognised)
-        return c->batch_lease;
-    return req->lease_count == 1 ? req->leases[0] : (struct slice){0};
-}
-
-static bool transaction_can_merge(const struct transaction *t)
-{
-    const struct txn_request *req = &t->request;
-    for (size_t i = 0; i < req->cursor_count; i++) {
-        const struct txn_cursor *c = req->cursors[i];
-        if (!c->all_completed || (req->names_leases && cursor_lease(req, c).n == 0))
-            return false;
-    }
-    return !req->kv.unmarked && !t->attempt.checks_keys && req->links.count == 0 &&
-           req->positions.count == 0 && !transaction_seeks_leases(req);
-}
+#include "worker/transaction/transaction_mergeable.h"
 
 void transaction_member_init(struct transaction *t)
 {
@@ -60,7 +39,7 @@ static void merged_add(struct txn_request *all, const struct txn_request *req, s
     for (size_t i = 0; i < req->cursor_count; i++) {
         struct txn_cursor *c = arena_alloc(arena, sizeof *c);
         *c = *req->cursors[i];
-        c->lease = cursor_lease(req, c);
+        c->lease = transaction_cursor_lease(req, c);
         all->cursors[all->cursor_count++] = c;
     }
 }

@@ -323,16 +323,25 @@ static bool refuse_rider(struct txn_parse *p, const struct refusal *rider)
     return false;
 }
 
+/* 0 unless it is an array. */
+static size_t element_count(struct json_value array)
+{
+    struct json_value element;
+    size_t count = 0;
+    for (struct json_iter it = json_iterate(array);
+         array.type == JSON_ARRAY && json_next(&it, &element);)
+        count++;
+    return count;
+}
+
 /* What only a transaction refuses of its key/value operations. */
 static bool check_kv(struct txn_parse *p, struct json_value kv)
 {
-    struct json_value element, op, keys, key;
+    struct json_value element, op, keys;
     const struct json_field fields[] = {{"op", &op}, {"keys", &keys}};
     struct slice name;
     struct err err;
-    size_t count = 0, key_count = 0, index = 0;
-    for (struct json_iter it = json_iterate(kv); json_next(&it, &element);)
-        count++;
+    size_t count = element_count(kv), key_count = 0, index = 0;
     if (count > TXN_MAX_KV_OPS)
         return refuse(p, 400,
                       "%zu kv operations in one transaction, the ceiling on this wire is %d", count,
@@ -348,10 +357,7 @@ static bool check_kv(struct txn_parse *p, struct json_value kv)
                           "kv operation at index %zu: getPrefix is not available inside a "
                           "transaction; it lives only on POST /api/v1/kv",
                           index);
-        key_count += keys.type != JSON_ARRAY;
-        for (struct json_iter k = json_iterate(keys);
-             keys.type == JSON_ARRAY && json_next(&k, &key);)
-            key_count++;
+        key_count += keys.type == JSON_ARRAY ? element_count(keys) : 1;
     }
     return key_count <= TXN_MAX_KV_KEYS ||
            refuse(p, 400, "%zu kv keys in one transaction, the ceiling on this wire is %d",
@@ -416,6 +422,7 @@ bool transaction_parse(struct worker *w, struct request *r, struct txn_request *
 {
     struct txn_parse p = {w, r, request_arena(r), req, refusal, .cursors.equal = cursor_equal};
     struct json_value operations, leases, kv, timers, positions;
+    enum { FIRST_RIDER = 2 }; /* each field from here on is an array of operations */
     const struct json_field fields[] = {{"operations", &operations},
                                         {"requiredLeases", &leases},
                                         {"kv", &kv},
@@ -427,11 +434,12 @@ bool transaction_parse(struct worker *w, struct request *r, struct txn_request *
         return false;
     if (!json_field_body(json, JSON_FIELDS(fields), &err))
         return refuse(&p, 400, "bad body: %s", err.text);
+    for (size_t i = FIRST_RIDER; i < sizeof fields / sizeof *fields; i++)
+        req->rider_count += element_count(*fields[i].out);
     bool ok =
         parse_riders(&p, kv, timers) && transaction_parse_positions(w, r, positions, req, refusal);
     if (ok && operations.type != JSON_ARRAY &&
-        (json_present(operations) ||
-         req->kv.count + req->timers.count + req->positions.count + p.binary.count == 0))
+        (json_present(operations) || req->rider_count + p.binary.count == 0))
         ok = refuse(&p, 400,
                     "transaction requires an operations array (or a top-level kv/timers array)");
     ok = ok && parse_operations(&p, operations) && parse_leases(&p, leases);

@@ -176,12 +176,6 @@ static void write_kv(const struct transaction *t, struct json_iter *it, struct b
     }
 }
 
-/* The elements of the request's `timers`. */
-static size_t timer_riders(const struct txn_request *req)
-{
-    return req->timers.count - req->timers.pushed;
-}
-
 static void write_timers(const struct transaction *t, struct json_iter *it, struct buf *body)
 {
     const struct txn_request *req = &t->request;
@@ -189,7 +183,7 @@ static void write_timers(const struct transaction *t, struct json_iter *it, stru
     const struct json_field fields[] = {
         {"status", &status}, {"deliverUs", &deliver}, {"txn", &txn}};
     struct arena *arena = request_arena(t->r);
-    for (size_t i = 0; i < timer_riders(req); i++) {
+    for (size_t i = 0; i < transaction_timer_riders(req); i++) {
         struct slice word, hex, id = {0};
         struct err err;
         int64_t deliver_us = 0;
@@ -214,7 +208,7 @@ static void note_delays(const struct transaction *t, struct json_iter *it)
 {
     struct push_postponed postponed = {0};
     struct json_value element, postpones;
-    for (size_t i = timer_riders(&t->request); i < t->request.timers.count; i++)
+    for (size_t i = transaction_timer_riders(&t->request); i < t->request.timers.count; i++)
         if (json_next(it, &element) &&
             json_pick(element, &(struct json_field){"postpones", &postpones}, 1, NULL) &&
             postpones.type == JSON_TRUE)
@@ -236,8 +230,8 @@ static void note_positions(const struct transaction *t)
 static void write_positions(const struct txn_request *req, struct buf *body)
 {
     for (size_t i = 0; i < req->positions.count; i++) {
-        write_rider_head(body, req->entry_count + req->kv.count + timer_riders(req) + i, i,
-                         "position");
+        write_rider_head(body, req->entry_count + req->kv.count + transaction_timer_riders(req) + i,
+                         i, "position");
         BUF_PUT_LITERAL(body, "\"success\":true}");
     }
 }
@@ -250,7 +244,7 @@ static void answer_committed(struct transaction *t, struct committed *c)
     note_acks(t, &c->acks);
     note_positions(t);
     WORKER_COUNT(t->w, kv_operations, req->kv.count);
-    WORKER_COUNT(t->w, timer_operations, timer_riders(req));
+    WORKER_COUNT(t->w, timer_operations, transaction_timer_riders(req));
     WORKER_COUNT(t->w, push_messages, req->timers.pushed);
 
     buf_reserve(&body, req->entry_count * 192 + 128);

@@ -61,6 +61,8 @@ struct txn_request {
     struct slice *leases;        /* all that the request names; own ones of acks too */
     size_t cursor_count, lease_count;
     bool names_leases; /* even if none of them could be a lease id */
+    /* The elements of the arrays beside `operations`, whatever their kind. */
+    size_t rider_count;
     struct kv_ops kv;
     struct timer_ops timers;
     struct {
@@ -130,6 +132,17 @@ struct transaction {
 static inline struct transaction *transaction_of_member(struct batch_member *member)
 {
     return TABLE_OWNER(member, struct transaction, limit.member);
+}
+
+static inline size_t transaction_operation_count(const struct txn_request *req)
+{
+    return req->entry_count + req->rider_count;
+}
+
+/* The elements of the request's `timers`. */
+static inline size_t transaction_timer_riders(const struct txn_request *req)
+{
+    return req->timers.count - req->timers.pushed;
 }
 
 /* Whether SQL has to find and check the named leases, because its acks alone do not fence it. */
