@@ -181,8 +181,12 @@ begin
                 p_acks.groups);
         end if;
 
-        -- 6. Store the pushes.
-        if cardinality(p_segments.queues) > 0 then
+        -- 6. Store the pushes. Try the shortcut first, unless a queue has maxSize.
+        if cardinality(p_push_blobs) > 0 and cardinality(p_limits.queues) = 0 then
+            v_pushes := queen.log_transaction_pushes_v1(
+                p_request_id, p_segments, p_push_blobs, p_pushes);
+        end if;
+        if cardinality(p_push_blobs) > 0 and v_pushes is null then
             if 0 <= any (p_pushes.previous_offsets) then
                 v_changed := queen.appends_history_check_v1(
                     p_segments.queues, p_segments.partitions, p_pushes.previous_offsets,
