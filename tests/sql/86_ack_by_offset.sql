@@ -103,13 +103,20 @@ begin
     perform pg_temp.push(p_queue, 'p', '{a,b,c}'), pg_temp.pop(p_queue, 'w', 2);
     v_calls := coalesce(pg_stat_get_xact_function_calls('queen.log_passed_collect_v1'::regproc), 0);
     assert pg_temp.transaction_ack(array[pg_temp.pid(p_queue)], array[p_end], pg_temp.hash('a') || pg_temp.hash('b'), 'cc')
-           = jsonb_build_array(jsonb_build_object('queue', p_queue, 'released', true, 'dlq', '[]'::jsonb));
+           = case p_end when 1 then '[{"released": true}]'
+                 else jsonb_build_array(jsonb_build_object('queue', p_queue, 'released', true, 'dlq', '[]'::jsonb)) end;
     return concat_ws(', ', case when pg_stat_get_xact_function_calls('queen.log_passed_collect_v1'::regproc) > v_calls then 'full' else 'short' end,
                      pg_temp.cursor(p_queue));
 end $$;
 set local track_functions = 'all';
 select is(pg_temp.step('step', 1), 'short, committed 1', 'a transaction commits a whole batch by offset');
 select is(pg_temp.step('wrong hint', 0), 'full, committed 1', 'a wrong hint leaves no trace');
+select pg_temp.push('deleted', 'p', '{a,b}'), pg_temp.pop('deleted', 'w', 2) \g /dev/null
+select pg_temp.pid('deleted') as deleted \gset
+delete from queen.queues where name = 'deleted';
+select is(pg_temp.transaction_ack(array[:'deleted'::uuid], '{1}', pg_temp.hash('a') || pg_temp.hash('b'), 'cc'), null,
+          'it refuses a cursor that a deleted queue has left behind');
+select is(pg_temp.step('beside a deletion', 1), 'short, committed 1', 'but not those of other queues');
 
 select * from finish();
 rollback;

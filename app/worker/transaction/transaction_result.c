@@ -75,11 +75,11 @@ static void note_acks(struct transaction *t, struct json_iter *it)
                                         {"warning", &warning}, {"misplaced", &misplaced}};
     for (size_t at = 0; at < t->request.cursor_count; at++) {
         struct txn_cursor *c = t->request.cursors[at];
-        struct slice name;
+        struct slice name = {0};
         struct uuid lease;
         struct err err;
         if (!json_next(it, &element) || !json_pick(element, fields, 6, &err) ||
-            !json_string(queue, request_arena(t->r), &name, &err))
+            (!c->recognised && !json_string(queue, request_arena(t->r), &name, &err)))
             die("log_transaction_call_v3 does not say what came of cursor %zu", at);
         struct ack_tokens dead = ack_tokens_read(request_arena(t->r), dlq);
         struct ack_tokens again = ack_tokens_read(request_arena(t->r), redelivered);
@@ -96,7 +96,7 @@ static void note_acks(struct transaction *t, struct json_iter *it)
         struct uuid key = scope_registry_key(t->pg.job.scope, &c->partition_id);
         if (!c->recognised && w->settings.ack_registry)
             registry_drop(w->shm, &key, c->group, uuid_read(c->lease, &lease) ? &lease : NULL);
-        uint64_t queue_hash = table_hash(name, (struct slice){0});
+        uint64_t queue_hash = c->recognised ? c->batch.queue : table_hash(name, (struct slice){0});
         if (ack_items_consumed(c->acks, c->count)) {
             struct uuid partition = job_id_partition(&c->partition_id);
             group_activity_note_ack(w, queue_hash, &partition, c->group);

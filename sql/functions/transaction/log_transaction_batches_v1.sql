@@ -2,10 +2,12 @@
 -- whole batch under its own lease.
 --
 -- Parameters: fields of acks_part, without NULL or empty elements
--- Returns:    the same; or NULL, and then nothing is changed or locked
+-- Returns:    {"released":true} for each cursor; or NULL, and then nothing is changed or locked
 -- Algorithm:  no ack has passed a message of a batch that is still whole, so log_passed need not be
---             read.
--- Tables:     those of log_ack_multi_v2 and log_queue_of_v1
+--             read. The ends come from the ack registry, which knows each batch's queue and finds
+--             it only within the scope of its pop. So a queue is looked up only during a deletion,
+--             which leaves cursors behind for a while.
+-- Tables:     log_deleted_queues (read), and those of log_ack_multi_v2 and log_queue_of_v1
 -- Locks:      those of log_ack_multi_v2
 create or replace function queen.log_transaction_batches_v1(
     p_pids uuid[], p_groups text[], p_workers text[], p_ends bigint[], p_counts int[]
@@ -14,19 +16,19 @@ returns jsonb
 language plpgsql
 as $$
 declare
-    v_result jsonb;
+    c_count constant int := cardinality(p_pids);
+    v_count int;
 begin
-    select jsonb_agg(
-        jsonb_build_object('queue', q.name, 'released', true, 'dlq', '[]'::jsonb)
-        order by a.ordinal)
-    into v_result
+    perform
     from queen.log_ack_multi_v2(
-        p_pids, p_groups, p_workers, p_ends, p_counts,
-        array_fill(0, array[cardinality(p_pids)])) as a
-    cross join lateral queen.log_queue_of_v1(p_pids[a.ordinal]) as q
-    where a.released and queen.scope_has_v1(q.name);
-    if jsonb_array_length(v_result) = cardinality(p_pids) then
-        return v_result;
+        p_pids, p_groups, p_workers, p_ends, p_counts, array_fill(0, array[c_count])) as acked
+    where acked.released;
+    get diagnostics v_count = row_count;
+    if v_count = c_count and exists (select from queen.log_deleted_queues) then
+        select count(*) into v_count from unnest(p_pids) as pid, queen.log_queue_of_v1(pid);
+    end if;
+    if v_count = c_count then
+        return to_jsonb(array_fill('{"released": true}'::jsonb, array[c_count]));
     end if;
     raise no_data_found;
 exception when no_data_found then

@@ -16,7 +16,7 @@
 -- Returns:    one row, with the outcome or else a refusal. The outcome's lists are in input order:
 --             {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex),postpones}],
 --             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],
---             "acks":[as of log_transaction_acks_v2]}
+--             "acks":[as of log_transaction_acks_v2 or log_transaction_batches_v1]}
 -- Refusals:   are returned and not raised, so that keys and values do not reach the server's log.
 --             Places in a detail count from 0.
 --             QK003  a key/value precondition has failed; the detail is that of kv_apply_v1
