@@ -6,6 +6,7 @@ import { blocked, hold } from '../../lib/hold.mjs';
 import { lockPartitionsSql } from '../../lib/internals/log_locks.mjs';
 import { appendedCount } from '../../lib/internals/partitions.mjs';
 import { watchPushSearches } from '../../lib/internals/push_searches.mjs';
+import { deleteQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 
 const push = (queue, transactionId, more = {}) => ({ type: 'push', queue, transactionId, payload: 1, ...more });
@@ -47,9 +48,9 @@ describe('a transaction that pushes to known partitions', () => {
         assert.deepEqual([await appendedCount(c.instance, first), await appendedCount(c.instance, second)], [3, 2]);
     });
 
-    it('stores each message once if one of the queues has been deleted', async () => {
+    it('stores each message once if one of the queues is being deleted', async () => {
         const [first, second] = await known();
-        await c.queen.delete(second);
+        await deleteQueueRow(c.instance, second);
         assert.deepEqual(offsets(await send(push(first, 'c'), push(second, 'c'))), [2, 0]);
     });
 
