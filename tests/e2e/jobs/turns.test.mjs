@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';
 import { lockJobCursorsSql } from '../../lib/internals/job_rows.mjs';
 import { hastenJobs, jobIds, jobQueue, wide, workOff } from '../../lib/jobs.mjs';
+import { JobQueueModel } from '../../lib/model/jobs/queue.mjs';
 import { Batch, unique, useQueen } from '../../lib/queen.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
@@ -133,6 +134,26 @@ describe('jobs that come back', { concurrency: 4 }, () => {
         await nackAll(await c.queen.take(queue, jobIds(100).slice(80, 90), { batch: 10 }));
         assert.equal(await kinds(1, () => c.queen.pop(queue, { batch: 1 })), 'j');
         await c.queen.take(queue, ['j90'], { batch: 1 });
+    });
+
+    it('count their share from the cursor when messages ahead of it are deleted, as the job model does', async () => {
+        const queue = unique(), options = { retryMode: 'later' }, dead = jobIds(3, 'r'), ids = [...dead, 'deleted', ...jobIds(8)];
+        await c.queen.configure(queue, options);
+        await c.queen.push(queue, ids, 'named');
+        await nackAll(await c.queen.take(queue, dead, { ...A, batch: 3 }), 'dlq');
+        assert.equal((await c.queen.post(`/api/v1/queues/${queue}/truncate`, { partition: 'named', beforeOffset: 4, force: true })).status, 200);
+        assert.equal((await c.queen.post('/api/v1/dlq/replay', { queue, consumerGroup: 'a' })).status, 200);
+
+        const model = new JobQueueModel(['a'], options), [cursor] = model.cursorsOn(model.named);
+        model.push(ids.map((id) => ({ log: model.named, id })));
+        cursor.moveTo(3);
+        model.named.start = 4;
+        for (const offset of dead.keys()) cursor.rows.add(offset, { copiedAt: 0 });
+        for (const expected of [['r0'], jobIds(4), ['r1'], ['r2']]) {
+            const { messages } = await c.queen.take(queue, expected, { ...A, batch: 4, autoAck: true });
+            const modelled = cursor.deliver({ ...model.newLease(), size: 4, autoAck: true }, messages[0].offset, messages.length);
+            assert.deepEqual(modelled.map(({ id }) => id), expected);
+        }
     });
 
     it('take the turn of new jobs that were cancelled', async () => {

@@ -80,14 +80,14 @@ export class Rows {
     }
 
     /* The due rows, unless it is the turn of a new message. While both kinds wait, a row follows each pop of new messages,
-     * and further rows only as far as those have earned them.
+     * and further rows only as far as those have earned them. Deleted messages earn rows too, but only once the cursor has passed them.
      * After anything else has happened to the cursor, `offset`, which the server has chosen, decides. */
     mayGoFirst(newWaits, offset) {
-        const due = this.servable, { head, log } = this.cursor, { lastTurn } = this;
+        const due = this.servable, { head, next, log } = this.cursor, { lastTurn } = this;
         const contested = newWaits && due.length > 0, isRow = due.some((row) => row.offset === offset);
         const rowsHadShare = lastTurn?.head === head && this.paidUpTo >= head && !this.all.has(head) && head > log.start;
         const known = lastTurn && this.exhausted.length === 0 && (!lastTurn.isRow || rowsHadShare);
-        if (contested && isRow) this.paidUpTo = Math.min(this.paidUpTo + MESSAGES_FOR_A_ROW, head);
+        if (contested && isRow) this.paidUpTo = Math.min(this.paidUpTo + MESSAGES_FOR_A_ROW, next);
         this.lastTurn = contested ? { isRow, head } : null;
         if (contested && known) this.queue.saw('turns: both kinds wait');
         return !contested || (known && (lastTurn.isRow || head > lastTurn.head) ? !lastTurn.isRow : isRow) ? due : [];
