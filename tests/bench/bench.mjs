@@ -10,6 +10,7 @@
 //   QUEEN_BENCH_MINUTES (10)          of the parts sustained and endurance
 //   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
 //   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
+//   QUEEN_BENCH_QUEEN_MQ              with QUEEN_BENCH_QUEEN_MQ_SLOW, the addresses for the section queen-mq (queen_mq.mjs)
 //   QUEEN_BENCH_OUTPUT                another directory for the page; the README then stays
 //
 // Exit code 1 when a part failed. A missed goal is not a failure.
@@ -23,7 +24,8 @@ import { FSYNC_DELAY_MS, onDisk, writesSynchronously } from './disk/delay.mjs';
 import { writePages } from './page.mjs';
 import { GROUPS, PARTS } from './parts.mjs';
 import { RUNS } from './patterns.mjs';
-import { PRINTED_SECTIONS, SECTIONS } from './published.mjs';
+import { defaultSections, PRINTED_SECTIONS, SECTIONS } from './published.mjs';
+import { checkAddresses } from './queen_mq.mjs';
 import { LOAD_PATTERN } from './selection.mjs';
 
 const { env } = process;
@@ -70,6 +72,7 @@ async function publish(sections) {
     const unknown = sections.filter((name) => !(name in SECTIONS));
     if (unknown.length > 0) throw new Error(`there is no section ${unknown}; the sections are ${Object.keys(SECTIONS)}`);
     if (LOAD_PATTERN || env.QUEEN_BENCH_PROFILE || FSYNC_DELAY_MS) throw new Error('QUEEN_BENCH_LOADS, QUEEN_BENCH_FSYNC_MS and QUEEN_BENCH_PROFILE need QUEEN_BENCH_ONLY');
+    if (sections.includes('queen-mq')) checkAddresses(env);
     const deadline = Date.now() + 1000 * Number(env.QUEEN_BENCH_LIMIT_SECONDS || 8400);
     const results = env.QUEEN_BENCH_RESUME === '1' ? JSON.parse(fs.readFileSync(RESULTS, 'utf8')) : {};
     const runs = sections.flatMap((section) => SECTIONS[section]);
@@ -97,7 +100,7 @@ const partsOf = (names) => names.flatMap((name) => GROUPS[name] ?? name);
 if (env.QUEEN_BENCH_ONLY) {
     await (FSYNC_DELAY_MS > 0 && !process.send ? printDelayed : print)(partsOf(env.QUEEN_BENCH_ONLY.split(',')));
 } else {
-    const sections = env.QUEEN_BENCH_SECTIONS?.split(',') ?? Object.keys(SECTIONS);
+    const sections = env.QUEEN_BENCH_SECTIONS?.split(',') ?? defaultSections(env);
     await publish(sections.filter((name) => !PRINTED_SECTIONS.includes(name)));
     await print(partsOf(sections.filter((name) => PRINTED_SECTIONS.includes(name))));
 }

@@ -1,4 +1,4 @@
-// The README's section "Speed": a few loads of the performance page, each against the fastest other system.
+// The README's section "Speed": the comparison with Queen MQ, and a few loads of the performance page against the fastest other system.
 import { tableOf } from './sections.mjs';
 
 const NODE = { heading: '## Job libraries', index: 0 };
@@ -16,10 +16,21 @@ const ROWS = [
 
 const INTRODUCTION = `## Speed
 
-These are messages or jobs per second on two cores. Below 1×, Queen is slower. [The benchmark](docs/performance.md) has the method and more loads.
+These are messages or jobs per second on two cores. Below 1×, Queen is slower. [The benchmark](docs/performance.md) has the method and more loads.`;
 
-| Load | Queen | Fastest other system | Its rate | Ratio |
-|---|---|---|---|---|`;
+const RATE_AND_RATIO = /^(\S+) \(([\d.]+)×\)$/;
+
+/** @param {string[]} header @param {string[]} lines @returns {string[]} the table, unless it is empty */
+const tableWith = (header, lines) => (lines.length > 0 ? [[`| ${header.join(' | ')} |`, `|${'---|'.repeat(header.length)}`, ...lines].join('\n')] : []);
+
+/** @param {string} page @returns {string[]} */
+function besideQueenMq(page) {
+  const [header = [], ...rows] = tableOf(page, '## Queen MQ');
+  return tableWith(['Load', 'Queen', header[2], 'Ratio', 'On a slow disk'], rows.flatMap(([load, ours, theirs, , theirsOnSlowDisk]) => {
+    const [plain, slow] = [theirs, theirsOnSlowDisk].map((cell) => RATE_AND_RATIO.exec(cell));
+    return plain && slow ? [`| ${load[0].toUpperCase()}${load.slice(1)} | ${ours} | ${plain[1]} | ${plain[2]}× | ${slow[2]}× |`] : [];
+  }));
+}
 
 /**
  * @param {string} page
@@ -30,7 +41,7 @@ function linesOf(page, { title, table, load }) {
   const [header, ...rows] = tableOf(page, table.heading, table.index);
   const cells = rows.find(([name]) => name === load) ?? [];
   const others = cells.flatMap((cell, column) => {
-    const match = /^(\S+) \(([\d.]+)×\)$/.exec(cell);
+    const match = RATE_AND_RATIO.exec(cell);
     return match ? [{ name: header[column], rate: match[1], ratio: match[2] }] : [];
   });
   const rateOf = (/** @type {{rate: string}} */ { rate }) => Number(rate.replaceAll(',', ''));
@@ -43,6 +54,7 @@ function linesOf(page, { title, table, load }) {
  * @returns {string | undefined} nothing unless the page has a comparison
  */
 export function headline(page) {
-  const lines = ROWS.flatMap((row) => linesOf(page, row));
-  return lines.length > 0 ? [INTRODUCTION, ...lines].join('\n') : undefined;
+  const others = tableWith(['Load', 'Queen', 'Fastest other system', 'Its rate', 'Ratio'], ROWS.flatMap((row) => linesOf(page, row)));
+  const tables = [...besideQueenMq(page), ...others];
+  return tables.length > 0 ? [INTRODUCTION, ...tables].join('\n\n') : undefined;
 }

@@ -26,8 +26,17 @@ export const LOADS = [
 ];
 export const LOAD_NAMES = LOADS.map((load) => load.name).filter(Boolean);
 
+/** With those that need Queen's API. */
+export const API_LOADS = [
+  ...LOADS,
+  { options: { scenario: 'push', prefix: 'steps', messages: 10, warmup: 0, expect: 10_000 * BATCH_SECONDS } },
+  { name: 'pop 1, transaction of ack + push', options: { scenario: 'step', prefix: 'steps', batch: 1 } },
+  { name: 'push 100 to 100 partitions', options: { scenario: 'push', prefix: 'spread', messages: 100, spread: 100, partitions: 1000, seconds: BATCH_SECONDS } },
+];
+
 /** A wanted load needs the earlier ones with its prefix, which fill its queue. @param {(name: string) => boolean} isWanted */
-const withFilling = (isWanted) => LOADS.filter(({ options: { prefix } }, i) => LOADS.slice(i).some(({ name, options }) => name && isWanted(name) && options.prefix === prefix));
+export const withFilling = (isWanted, loads = LOADS) => loads.filter(({ options: { prefix } }, i) => (
+  loads.slice(i).some(({ name, options }) => name && isWanted(name) && options.prefix === prefix)));
 export const SELECTED_LOADS = withFilling(isSelected);
 
 export const LATENCY_LOADS = [200, 2000].filter((rate) => isSelected(`latency at ${rate}`))
@@ -50,21 +59,44 @@ export function reportLatency(broker, rate, delivery, cores) {
 
 export const total = (parts) => Object.values(parts).reduce((a, b) => a + b);
 
-/** The rate of a measurement's step, and its CPU time and WAL per message. */
+/** The rate of a measurement's step, and its CPU time and WAL per message. A push also has its disk space. */
 export function perMessage(step, m) {
   const messages = step === 'push' ? m.load.loadgen.pushed : m.load.loadgen.acked;
-  return { rate: m.load[step].msgs_per_s, microseconds: (1e6 * total(m.cpu) * m.seconds) / messages, walBytes: m.walBytes / messages };
+  return {
+    rate: m.load[step].msgs_per_s,
+    microseconds: (1e6 * total(m.cpu) * m.seconds) / messages,
+    walBytes: m.walBytes / messages,
+    diskBytes: step === 'push' ? m.diskBytes / messages : undefined,
+  };
 }
 
 /** Yields the name, the step whose messages count, and the measurement of each load.
- * `instance` has the database; the load goes to `second` if there is one. */
-export async function* standardLoads(instance, seconds, { second, loads = SELECTED_LOADS } = {}) {
+ * `instance` has the database; the load goes to `second` if there is one. `measureLoad` stands for measure(). */
+export async function* standardLoads(instance, seconds, { second, loads = SELECTED_LOADS, measureLoad = measure } = {}) {
   const pushed = {};
   for (const { name, options } of loads) {
     const backlog = options.batch ? { expect: pushed[options.prefix], warmup: 0 } : {};
-    const m = await measure(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
+    const m = await measureLoad(instance, { port: (second ?? instance).port, partitions: 100, seconds, ...options, ...backlog }, second);
     pushed[options.prefix] = m.load.loadgen.pushed;
     if (name) yield [name, { push: 'push', cycle: 'delivery' }[options.scenario] ?? 'ack', m];
+  }
+}
+
+/** Yields each load's name and its figures on every system. The systems take turns by load, because a machine changes its pace within a minute.
+ * @param {Record<string, AsyncGenerator<any[]>>} systems the loads of each, as standardLoads() yields them
+ * @param {number} turn the order is reversed in odd ones
+ * @param {(step: string, measured: any) => unknown} figuresOf */
+export async function* byTurns(systems, turn, figuresOf) {
+  const runs = turn % 2 === 0 ? Object.entries(systems) : Object.entries(systems).reverse();
+  for (;;) {
+    const figures = {};
+    for (const [system, run] of runs) {
+      const { done, value } = await run.next();
+      if (done) return;
+      const [load, step, measured] = value;
+      Object.assign(figures, { load, [system]: figuresOf(step, measured) });
+    }
+    yield figures;
   }
 }
 

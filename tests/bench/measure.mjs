@@ -20,6 +20,7 @@ export function parts(...instances) {
 async function database(instance) {
     return JSON.parse(await instance.psql(
         `select json_build_object('xid', pg_snapshot_xmax(pg_current_snapshot())::text::bigint, 'walBytes', pg_current_wal_insert_lsn() - '0/0',
+            'diskBytes', (select sum(pg_total_relation_size(oid)) from pg_class where relnamespace = 'queen'::regnamespace and relkind = 'r'),
             'statements', (select sum(calls) from pg_stat_statements),
             'stored', (select coalesce(sum(last_offset + 1), 0) from queen.log_partitions),
             'consumed', (select coalesce(sum(committed + 1), 0) from queen.log_consumers))`));
@@ -71,7 +72,23 @@ async function using(started, body) {
  * program is interrupted. */
 export const onInstance = (options, body) => using(startMeasured({ workers: '', ...options }), body);
 
-/* The same without the counting of statements, so not for measure(), except as its second host. */
+/* The same with several instances, which start and stop side by side. */
+export async function onInstances(optionsOfEach, body) {
+    const starts = optionsOfEach.map(() => Promise.withResolvers());
+    const result = Promise.all(starts.map(({ promise }) => promise)).then((instances) => body(...instances));
+    const lives = optionsOfEach.map((options, i) => onInstance(options, (instance) => {
+        starts[i].resolve(instance);
+        return result;
+    }).catch((error) => {
+        starts[i].reject(error);
+        throw error;
+    }));
+    await Promise.allSettled([result, ...lives]);
+    await Promise.all(lives);
+    return result;
+}
+
+/* As onInstance(), without the counting of statements, so not for measure(), except as its second host. */
 export const onPlainInstance = ({ start = startInstance, ...options }, body) => using(start(options), body);
 
 /* Creates the partitions that the load generator pushes to, in each of its queues. */
@@ -171,6 +188,7 @@ export async function measure(instance, options, second) {
         ...difference(before.parts, after.parts, seconds),
         commits: await commitsBetween(instance, before.db.xid, after.db.xid),
         walBytes: db('walBytes'),
+        diskBytes: db('diskBytes'),
         statements: db('statements'),
         count,
         rowsPerCommit: count('flusher_rows') / Math.max(1, count('flusher_commits')),

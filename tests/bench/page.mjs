@@ -9,6 +9,7 @@ import { LANGUAGES } from './libraries.mjs';
 import { FAST, LATENCY_LOADS, LOAD_NAMES, QUEEN } from './loads.mjs';
 import { brokers as peers } from './peers/brokers.mjs';
 import { BROKER_LOADS } from './published.mjs';
+import { COMPARED_LOADS, QUEEN_MQ } from './queen_mq.mjs';
 import { ratio, Results, rounded, show } from './results.mjs';
 import { withSection, withTables } from './sections.mjs';
 
@@ -31,6 +32,16 @@ const rates = (/** @type {Results} */ disk) => LOADS.map((name) => [name, ...BRO
 const libraries = Object.entries(LANGUAGES).map(([language, { systems }]) => (results) => results.table(language, [language, ...systems],
   onBothDisks(results, (disk) => disk.distinct(language).map(([load]) => (
     withRatios([load, ...systems.map((system) => disk.medians(language, load, system)[0])]))))));
+
+/** The header names every version that answered. @type {Table} */
+function queenMq(results) {
+  const versions = new Set(results.lines.filter(({ heading }) => heading === QUEEN_MQ).map(({ header }) => header.at(-1)));
+  return results.table(QUEEN_MQ, ['load', QUEEN, [...versions].join(' and '), `slow disk: ${QUEEN}`, QUEEN_MQ], COMPARED_LOADS.map((load) => (
+    [load, ...[0, SLOW_DISK_MS].flatMap((delayMs) => {
+      const [ours, theirs] = results.onDisk(delayMs).medians(QUEEN_MQ, load);
+      return withRatios([load, ours, theirs]).slice(1);
+    })])));
+}
 
 /** Adds the row of QUEEN_CONSUME_FAST below that of the default. @param {Results} disk */
 const ratesWithFast = (disk) => rates(disk).flatMap((row) => {
@@ -63,6 +74,7 @@ const sqs = (results) => results.table('SQS rates', undefined,
 
 /** By the names of SECTIONS in published.mjs, and then by the page's headings. @type {Record<string, Record<string, Table[]>>} */
 const TABLES = {
+  'queen-mq': { [QUEEN_MQ]: [queenMq] },
   brokers: { 'Message brokers': [throughput, latency], Sizing: [sizing] },
   sqs: { 'The SQS endpoint': [sqs] },
   jobs: { 'Job libraries': libraries },

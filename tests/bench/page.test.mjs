@@ -8,7 +8,7 @@ import { checkout } from '../lib/instance.mjs';
 import { headline as headlineOf } from './headline.mjs';
 import { FAST, QUEEN } from './loads.mjs';
 import { writePages } from './page.mjs';
-import { SECTIONS } from './published.mjs';
+import { defaultSections, SECTIONS } from './published.mjs';
 import { sectionOf } from './sections.mjs';
 
 const read = (/** @type {string} */ file) => fs.readFileSync(path.join(checkout, file), 'utf8');
@@ -83,6 +83,27 @@ describe('the performance page', () => {
             '| Python: add jobs one after another | 500 | PgQueuer | 800 | 0.63× |',
         ]);
         assert.equal(headlineOf(pageOf(t, [])), undefined);
+    });
+
+    it('puts Queen MQ first in the README, with the version that answered', (t) => {
+        const header = ['load', QUEEN, 'Queen MQ 3.1.4'];
+        const runs = [[900, 300, PLAIN], [1200, 400, PLAIN], [5000, 500, PLAIN], [450, 500, SLOW]];
+        const page = pageOf(t, [
+            ...runs.map(([ours, theirs, machine]) => ({ heading: 'Queen MQ', header, cells: ['push 100', ours, theirs], machine })),
+            rateOf(QUEEN, 'push 100', 900), rateOf('Valkey streams', 'push 100', 400),
+        ]);
+        assert.ok(sectionOf(page, '## Queen MQ').includes('| push 100 | 1,200 | 400 (3.0×) | 450 | 500 (0.90×) |'));
+        assert.deepEqual(headlineOf(page).match(/^\| .*/gm), [
+            '| Load | Queen | Queen MQ 3.1.4 | Ratio | On a slow disk |',
+            '| Push 100 | 1,200 | 400 | 3.0× | 0.90× |',
+            '| Load | Queen | Fastest other system | Its rate | Ratio |',
+            '| Push in batches of 100 | 900 | Valkey streams | 400 | 2.3× |',
+        ]);
+    });
+
+    it('measures Queen MQ only if it has an address', () => {
+        assert.deepEqual(defaultSections({}), ['brokers', 'jobs', 'sqs']);
+        assert.deepEqual(defaultSections({ QUEEN_BENCH_QUEEN_MQ: 'http://127.0.0.1:6633' }), Object.keys(SECTIONS));
     });
 
     it('gives two digits of each figure, and takes ratios before rounding', (t) => {

@@ -19,6 +19,7 @@ import { patterns } from './patterns.mjs';
 import { peers } from './peers.mjs';
 import { plans } from './plans.mjs';
 import { previous } from './previous.mjs';
+import { queenMq } from './queen_mq.mjs';
 import { readers } from './readers.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
@@ -63,6 +64,7 @@ export const PARTS = {
   k: scenarios.workers,
   plans,
   previous,
+  'queen-mq': queenMq,
   readers,
   statements,
   waits,

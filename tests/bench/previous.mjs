@@ -11,15 +11,16 @@ import { AUTOPILOT_NAMES, autopilotLoads } from './autopilot.mjs';
 import { BATCHED_NAMES, batchedLoads } from './batched.mjs';
 import { EVERYDAY_FIGURES, EVERYDAY_LOADS, runEveryday } from './everyday.mjs';
 import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
-import { perMessage, SELECTED_LOADS, standardLoads, total } from './loads.mjs';
-import { onInstance, onPlainInstance } from './measure.mjs';
+import { API_LOADS, byTurns, perMessage, standardLoads, total, withFilling } from './loads.mjs';
+import { onInstances, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
 import { line, median, round, showRatio } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
 /** @typedef {Record<string, {now: Record<string, number>, before: Record<string, number>}[]>} Pairs of runs, by load */
 
-const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
+const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', diskBytes: 'disk B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
+const SELECTED_LOADS = withFilling(isSelected, API_LOADS);
 
 /** The options of its instances. A release also brings its scripts and its nginx configuration. */
 export async function previousBuild() {
@@ -31,33 +32,25 @@ export async function previousBuild() {
   return { start: startInstance, env: { QUEEN_BUILD_DIR: path.join(tree, 'build') } };
 }
 
-/** Yields each load's name and its figures on every instance. The instances take turns by load, because a machine changes its pace within a minute.
- * @param {typeof batchedLoads} loads @param {[string, import('../lib/instance.mjs').Instance][]} instances with their names @param {number} seconds */
-async function* byTurns(loads, instances, seconds) {
-  const runs = instances.map(([build, instance]) => ({ build, run: loads(instance, seconds) }));
-  for (;;) {
-    const figures = {};
-    for (const { build, run } of runs) {
-      const { done, value } = await run.next();
-      if (done) return;
-      const [load, step, measured] = value;
-      const mib = total(measured.memory);
-      Object.assign(figures, { load, [build]: { ...perMessage(step, measured), mib, brokerMib: mib - measured.memory.postgres } });
-    }
-    yield figures;
-  }
+/** @param {string} step @param {{memory: Record<string, number>}} measured */
+function figuresOf(step, measured) {
+  const mib = total(measured.memory);
+  return { ...perMessage(step, measured), mib, brokerMib: mib - measured.memory.postgres };
 }
+
+/** @type {typeof batchedLoads} */
+const apiLoads = (instance, seconds) => standardLoads(instance, seconds, { loads: SELECTED_LOADS });
 
 /** @param {object} options of the previous build @param {number} seconds @returns {Promise<Pairs>} */
 async function saturatedPairs(options, seconds) {
-  const selected = [SELECTED_LOADS.length > 0 && standardLoads, AUTOPILOT_NAMES.some(isSelected) && autopilotLoads, BATCHED_NAMES.some(isSelected) && batchedLoads];
+  const selected = [SELECTED_LOADS.length > 0 && apiLoads, AUTOPILOT_NAMES.some(isSelected) && autopilotLoads, BATCHED_NAMES.some(isSelected) && batchedLoads];
   const byLoad = {};
   for (let i = 0; i < 2 * RUNS; i++) { // each build goes first equally often
     for (const loads of selected.filter(Boolean)) {
-      await onInstance(options, (before) => onInstance({}, async (now) => {
-        const instances = Object.entries(i % 2 === 0 ? { before, now } : { now, before });
-        for await (const pair of byTurns(loads, instances, seconds)) (byLoad[pair.load] ??= []).push(pair);
-      }));
+      await onInstances([options, {}], async (before, now) => {
+        const builds = { before: loads(before, seconds), now: loads(now, seconds) };
+        for await (const pair of byTurns(builds, i, figuresOf)) (byLoad[pair.load] ??= []).push(pair);
+      });
     }
   }
   return byLoad;
@@ -99,6 +92,7 @@ function report(heading, figures, byLoad) {
   for (const [load, pairs] of Object.entries(byLoad)) {
     const ratios = (figure) => pairs.map(({ now, before }) => now[figure] / before[figure]);
     const cells = Object.keys(figures).flatMap((figure) => {
+      if (pairs[0].now[figure] === undefined) return ['–', '–'];
       const typical = (build) => round(median(pairs.map((pair) => pair[build][figure])));
       return [showRatio(median(ratios(figure))), `${typical('now')} (${typical('before')})`];
     });

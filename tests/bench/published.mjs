@@ -1,6 +1,7 @@
 // The runs behind the performance page.
 import { SLOW_DISK_MS } from './disk/delay.mjs';
 import { brokers } from './peers/brokers.mjs';
+import { ADDRESS_VARIABLES } from './queen_mq.mjs';
 
 /** @typedef {{name: string, part: string, loads: string, delayMs: number}} Run loads is its QUEEN_BENCH_LOADS */
 
@@ -16,11 +17,15 @@ const onBothDisks = (parts, loads = '', turn = 1) => [0, SLOW_DISK_MS].flatMap((
 
 /** By the names that QUEEN_BENCH_SECTIONS takes. A part that runs once alternates its systems itself. @type {Record<string, Run[]>} */
 export const SECTIONS = {
+  'queen-mq': onBothDisks(['queen-mq']),
   brokers: Array.from({ length: BROKER_RUNS }, (_, i) => onBothDisks(['queen', ...brokers.map(({ peer }) => peer)], BROKER_LOADS, i + 1)).flat(),
   jobs: [...['^Node, add', '^Node, .*slots', '^Python, add', '^Python, .*slots'].map((loads, i) => run('libraries', loads, 0, i + 1)),
     run('libraries', '^Node, empty.*graphile', SLOW_DISK_MS)],
   sqs: [run('sqs', 'rates')],
 };
+
+/** Those of a plain make bench. Without an address of Queen MQ, its table stays. @param {NodeJS.ProcessEnv} env */
+export const defaultSections = (env) => Object.keys(SECTIONS).filter((name) => name !== 'queen-mq' || ADDRESS_VARIABLES.some((variable) => env[variable]));
 
 /** QUEEN_BENCH_SECTIONS also takes these names, whose figures are only printed. */
 export const PRINTED_SECTIONS = ['sustained', 'details'];
