@@ -3,6 +3,9 @@ import { ack } from '../ack.mjs';
 import { Cursor } from '../cursor.mjs';
 import { Rows } from './rows.mjs';
 
+/* The offset of the first plain retry, which stays in order in any mode. */
+const firstRetry = (marks) => Math.min(...marks.filter(({ status, delaySeconds }) => status === 'retry' && !delaySeconds).map(({ offset }) => offset));
+
 export class RetryCursor extends Cursor {
     rows = new Rows(this);
     retry = null; // {lease, expiresAt}: a row's lease, which holds the whole partition
@@ -56,18 +59,29 @@ export class RetryCursor extends Cursor {
         return messages;
     }
 
-    /* lease: the live one. */
-    ack(lease, marks) {
+    /* lease: the live one. options: those of the other model's ack. */
+    ack(lease, marks, options) {
         if (this.retry?.lease === lease) {
             const result = this.rows.all.has(marks[0].offset) ? this.rows.ack(lease, marks[0]) : null;
             this.release(this.next);
             return [result];
         }
-        const end = Math.min(...marks.filter(({ status, delaySeconds }) => status === 'retry' && !delaySeconds).map(({ offset }) => offset));
-        const obeyed = marks.filter(({ offset }) => offset < end);
-        if (this.flow.options.retryMode !== 'later' || obeyed.every(({ status }) => status === 'completed')) return ack(this, lease, marks);
+        const obeyed = marks.filter(({ offset }) => offset < firstRetry(marks));
+        if (this.flow.options.retryMode !== 'later' || obeyed.every(({ status }) => status === 'completed')) return ack(this, lease, marks, options);
         const dead = this.#stepAside(lease, obeyed);
         return marks.map((mark) => ({ success: true, dlq: dead.includes(mark) }));
+    }
+
+    /* The acks of a batch in a transaction that stores something. Returns false if that is rolled back, because it completes a message that comes again. */
+    ackWithResult(lease, marks) {
+        const undo = this.queue.savepoint();
+        const comesAgain = marks.some(({ offset, status }) => status === 'completed' && offset > firstRetry(marks))
+            || this.ack(lease, marks, { inTransaction: true }).some(({ redelivers }) => redelivers);
+        if (!comesAgain) return true;
+        undo();
+        this.isolateBatch();
+        this.queue.saw('transaction: result of a message that comes again');
+        return false;
     }
 
     /* Only a completion below the first nack stands for the messages before it. Returns the marks that made dead letters. */

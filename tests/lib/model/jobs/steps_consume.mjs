@@ -177,6 +177,7 @@ export function transaction(t) {
     const delivery = t.random.pick(liveDeliveries(t).filter(({ cursor, lease, isBatch }) => isBatch || cursor.rows.heldBy(lease).length > 0));
     if (!delivery) return false;
     const marks = someMarks(t, delivery, held(delivery));
+    if (delivery.isBatch) return sendTransaction(t, delivery, marks, delivery.cursor.ackWithResult(delivery.lease, marks));
     delivery.cursor.ack(delivery.lease, marks);
     return sendTransaction(t, delivery, marks, true);
 }
