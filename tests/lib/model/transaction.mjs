@@ -24,7 +24,9 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     }
     const undo = queue.savepoint();
     const results = [];
-    const refusal = checkFence(queue, named, acks, positions) ?? applyAcks(queue, named, acks, onlyAcks, results);
+    const ofFence = checkFence(queue, named, acks, positions), ofAcks = applyAcks(queue, named, acks, onlyAcks, results);
+    const refusal = ofAcks === COMES_AGAIN ? ofAcks : ofFence ?? ofAcks; // the server applies the acks before it heeds the fence
+    if (raced && refusal === COMES_AGAIN) throw new Unspecified('a batch that is isolated unless a lease was lost');
     if (refusal) {
         undo();
         if (refusal === COMES_AGAIN) results.find(({ redelivers }) => redelivers).cursor.isolateBatch();
@@ -112,7 +114,7 @@ function applyAcks(queue, named, sent, onlyAcks, allResults) {
         const overtaken = acks.every(({ cursor, marks }) => marks.every(({ id }) => cursor.log.copies(id).at(-1) < cursor.next));
         return `${overtaken ? 'settled' : 'open'} messages under a lost required lease`;
     }
-    for (const { cursor, marks } of acks) {
+    const refusals = acks.map(({ cursor, marks }) => {
         const lease = leaseOf(cursor);
         const { batch, next } = cursor;
         const repeats = lease && lease !== cursor.liveLease;
@@ -124,7 +126,8 @@ function applyAcks(queue, named, sent, onlyAcks, allResults) {
         const doubted = batch && marks.some(({ id }, i) => isSettled(results[i]) && cursor.log.copies(id, next, batch.end).length > 0);
         if ((lease || doubted) && results.some(({ success, noop }) => !success || (noop && (repeats || !onlyAcks)))) return 'settled message under a live lease';
         if (!lease && named.length > 0 && !results.every(isSettled)) return 'open message outside the named leases';
-        if (!onlyAcks && results.some(({ redelivers }) => redelivers)) return COMES_AGAIN;
-    }
-    return null;
+        return !onlyAcks && results.some(({ redelivers }) => redelivers) ? COMES_AGAIN : null;
+    }).filter(Boolean);
+    if (refusals.length > 1 && refusals.includes(COMES_AGAIN)) throw new Unspecified('several refusals, of which only the first can isolate a batch');
+    return refusals[0] ?? null;
 }
