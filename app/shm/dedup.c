@@ -271,7 +271,7 @@ static void record_extend(const struct dedup_visit *v, struct dedup_record *r,
 
 /* --- asking --- */
 
-static const struct dedup_vouch nothing_known = {.from = 0, .upto = -1};
+static const struct dedup_vouch no_vouch = {.from = 0, .upto = -1};
 
 /* A copy of the partition's record as it is now; false: there is none. */
 static bool record_read(const struct shm *shm, uint64_t partition, struct dedup_record *out)
@@ -362,12 +362,12 @@ struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice p
     size_t begin = suspects->count;
     q.partition = partition_hash(queue, partition);
     q.hashes = hashes;
-    q.vouch = nothing_known;
+    q.vouch = no_vouch;
     for (q.first = 0; q.first < count; q.first += DEDUP_STEP) {
         q.count = count - q.first < DEDUP_STEP ? count - q.first : DEDUP_STEP;
         if (!question_ask(shm, &q)) {
             suspects->count = begin;
-            return nothing_known;
+            return no_vouch;
         }
         if (dedup_vouch_is_bare(&q.vouch))
             break;

@@ -451,13 +451,6 @@ bool push_call_begin(struct push_call *push, struct worker *w, struct request *r
     return false;
 }
 
-/* Items are not counted first: that would be one more walk over the body. */
-struct push_item *push_call_add(struct push_call *push)
-{
-    push->items = arena_grow(request_arena(push->r), push->items, push->count, sizeof *push->items);
-    return &push->items[push->count++];
-}
-
 void push_call_start(struct push_call *push)
 {
     push->may_withhold = push->may_decline;

@@ -2,8 +2,8 @@
  *
  *     if (!push_call_begin(&call, w, r, done))
  *         return;
- *     for each message:
- *         item = push_call_add(&call);
+ *     set call.items and call.count to an array of at most PUSH_MAX_ITEMS zeroed items
+ *     for each item:
  *         set item->queue and item->partition, then push_item_address()
  *         set item->message.id and .transaction_id, then push_item_fill()
  *         push_item_set_key() and push_item_delay(), if the message has them
@@ -75,10 +75,6 @@ struct push_call {
  * False: it has run, because the disk is full. */
 [[nodiscard]] bool push_call_begin(struct push_call *push, struct worker *w, struct request *r,
                                    void (*done)(struct push_call *push, enum push_outcome outcome));
-
-/* Appends a zeroed item, which moves at the next call. The caller keeps to PUSH_MAX_ITEMS.
- * A caller that knows their number may instead set `items` and `count` to an array of its own. */
-struct push_item *push_call_add(struct push_call *push);
 
 /* Stores the items, those of one partition in their order. Ends in done(), possibly from within. */
 void push_call_start(struct push_call *push);

@@ -10,13 +10,13 @@ enum {
     FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
     FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
     TURN_PATIENCE_MS = 50,              /* for another worker; then PostgreSQL's locks decide */
-    CONTESTED_KNOWN_MAX = 16, /* messages; push_gaps_v2 would often decline a larger segment */
+    CONTESTED_VOUCHED_MAX = 16, /* messages; push_gaps_v2 would often decline a larger segment */
 };
 
-static bool push_segment_is_known(struct worker *w, struct push_segment *s)
+static bool push_segment_is_vouched(struct worker *w, struct push_segment *s)
 {
     if (s->search || !w->settings.dedup_cache ||
-        (s->count > CONTESTED_KNOWN_MAX && loop_now_ms(w->loop) < w->push->contested_until_ms))
+        (s->count > CONTESTED_VOUCHED_MAX && loop_now_ms(w->loop) < w->push->contested_until_ms))
         return false;
     struct store_segment view = push_segment_view(s);
     s->vouch = store_vouch(push_store(w), &view);
@@ -29,9 +29,9 @@ static bool push_segment_kind(struct worker *w, struct push_segment *s, enum pus
     if (s->limited) {
         *kind = FLUSH_LIMITED;
         return !push_limit_is_busy(w->push_limiter, s->partition->queue) &&
-               push_segment_is_known(w, s);
+               push_segment_is_vouched(w, s);
     }
-    *kind = push_segment_is_known(w, s) ? FLUSH_KNOWN : FLUSH_SEARCH;
+    *kind = push_segment_is_vouched(w, s) ? FLUSH_VOUCHED : FLUSH_SEARCH;
     return true;
 }
 

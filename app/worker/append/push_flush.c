@@ -20,11 +20,11 @@ PG_STATEMENT(push_statement, "push",
              STORE_TYPES);
 
 /* For segments that need no search. */
-PG_STATEMENT(known_statement, "push_known",
+PG_STATEMENT(vouched_statement, "push_vouched",
              "select ordinal, base_offset, created_at, told"
              " from queen.log_allocate_v1($1, $2, $3, p_tell => $4, p_limited => $5)",
              PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID, PG_INT4, PG_BOOL);
-enum { KNOWN_BASE = STORE_ORDINAL + 1, KNOWN_CREATED };
+enum { VOUCHED_BASE = STORE_ORDINAL + 1, VOUCHED_CREATED };
 
 /* For segments that need no search, while calls wait for some of them. */
 PG_STATEMENT(lease_statement, "push_lease",
@@ -86,7 +86,7 @@ static void push_flush_retry(struct loop_timer *timer)
 /* After a failure, the next statement searches: it must find out whether a try has committed. */
 static void push_flush_search(struct push_flush *flush)
 {
-    if (flush->kind == FLUSH_KNOWN)
+    if (flush->kind == FLUSH_VOUCHED)
         flush->kind = FLUSH_SEARCH;
     flush->job.statement = flush->kind == FLUSH_LIMITED ? &outcome_statement : &push_statement;
 }
@@ -97,7 +97,7 @@ struct push_flush *push_flush_new(struct worker *w, enum push_flush_kind kind)
     flush->w = w;
     flush->request_id = uuid_v7();
     flush->kind = kind;
-    flush->job.statement = kind == FLUSH_SEARCH ? &push_statement : &known_statement;
+    flush->job.statement = kind == FLUSH_SEARCH ? &push_statement : &vouched_statement;
     flush->job.build = push_flush_build;
     flush->job.done = push_flush_done;
     flush->retry_timer.fire = push_flush_retry;
@@ -219,12 +219,12 @@ static struct push_segment *push_flush_take(struct push_flush *flush, const PGre
 }
 
 /* log_allocate_v1 leaves out a segment whose vouch does not hold. Its next try is a search. */
-static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
-                                  struct push_segment **stored)
+static size_t push_vouched_verdicts(struct push_flush *flush, const PGresult *r,
+                                    struct push_segment **stored)
 {
     size_t count = 0;
     bool leases = flush->handover != NULL;
-    int base = leases ? POP_BASE : KNOWN_BASE, created = leases ? POP_CREATED : KNOWN_CREATED;
+    int base = leases ? POP_BASE : VOUCHED_BASE, created = leases ? POP_CREATED : VOUCHED_CREATED;
     int told = PQnfields(r) - 1;
     for (int row = 0; row < PQntuples(r); row++) {
         if (pg_is_null(r, row, STORE_ORDINAL)) /* only a lease */
@@ -249,7 +249,7 @@ static size_t push_known_verdicts(struct push_flush *flush, const PGresult *r,
             continue;
         flush->segments[i]->search = true;
         /* Without a window, nothing else shows that another host appends to the partition. */
-        if (flush->kind == FLUSH_KNOWN && dedup_vouch_is_bare(&flush->segments[i]->vouch))
+        if (flush->kind == FLUSH_VOUCHED && dedup_vouch_is_bare(&flush->segments[i]->vouch))
             push_fusion_contested(flush->w);
         if (flush->kind == FLUSH_LIMITED)
             push_segment_decline(flush->w, flush->segments[i]);
@@ -299,7 +299,7 @@ static void push_flush_verdicts(struct push_flush *flush, const PGresult *r)
     WORKER_COUNT(w, push_commits, 1);
     WORKER_COUNT(w, push_fused, flush->count);
     size_t count = flush->kind == FLUSH_SEARCH ? push_search_verdicts(flush, r, stored)
-                                               : push_known_verdicts(flush, r, stored);
+                                               : push_vouched_verdicts(flush, r, stored);
     size_t requests = 0; /* each is counted at its first item */
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < stored[i]->count; k++)

@@ -6,9 +6,8 @@
 
 enum push_flush_kind {
     FLUSH_SEARCH, /* log_push_multi_v1 looks for the partitions and for duplicates */
-    /* Every partition is known by its id, and none of the hashes occurs in it: log_allocate_v1
-     * stores them as they are. */
-    FLUSH_KNOWN,
+    /* Every segment has a vouch without suspects, so log_allocate_v1 stores it as it is. */
+    FLUSH_VOUCHED,
     /* The same with a check of maxSize. What it does not store is turned back. Other queues do not
      * share it, because it waits for the locks of the limits. */
     FLUSH_LIMITED,
@@ -21,7 +20,7 @@ struct push_flush {
     struct worker *w;
     enum push_flush_kind kind;
     struct pop_handover *lost;     /* leases of an earlier try, which may have committed; or NULL */
-    struct pop_handover *handover; /* calls that wait for its known segments, or NULL */
+    struct pop_handover *handover; /* calls that wait for its segments, or NULL */
     struct uuid request_id;        /* the same over all retries */
     bool retry;                    /* an earlier try may have committed */
     uint64_t deadline_ms;          /* the earliest of its segments' */

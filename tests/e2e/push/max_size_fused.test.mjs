@@ -38,7 +38,7 @@ describe('maxSize in the fusion', () => {
         it(`${full ? 'refuses' : 'stores'} a push once if the connection breaks ${when} its statement`, async () => {
             const queue = lost[n];
             for (let i = 0; i < (full ? 2 : 1); i++) assert.equal(await push(far, queue), 'queued');
-            far.relay.cut('push_known', when);
+            far.relay.cut('push_vouched', when);
             assert.deepEqual([await push(far, queue), far.relay.hits], [full ? 'queue_full' : 'queued', 1]);
             assert.equal(await appendedCount(near.instance, queue), 2);
         });

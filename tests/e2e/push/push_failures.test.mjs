@@ -11,13 +11,13 @@ describe('pushes over connections that break', () => {
     const near = useQueen({ workers: 1 });
     const far = useFarHost(near, { workers: 1 });
 
-    // push_known stores into partitions that the host knows, push into all others.
-    for (const [statement, dedupWindowSeconds] of [['push_known', 3600], ['push', 3600], ['push', 0], ['push_known', 0]])
+    // push_vouched stores into partitions that the host knows, push into all others.
+    for (const [statement, dedupWindowSeconds] of [['push_vouched', 3600], ['push', 3600], ['push', 0], ['push_vouched', 0]])
         for (const when of ['before', 'after'])
             it(`${statement}, cut ${when} the commit, window ${dedupWindowSeconds}`, async () => {
                 const queue = unique();
                 await far.queen.configure(queue, { dedupWindowSeconds });
-                const stored = statement === 'push_known' ? await far.queen.push(queue, ['a', 'b']) : [];
+                const stored = statement === 'push_vouched' ? await far.queen.push(queue, ['a', 'b']) : [];
                 far.relay.cut(statement, when);
                 stored.push(...await far.queen.push(queue, ['c', 'd']));
                 assert.equal(far.relay.hits, 1);
