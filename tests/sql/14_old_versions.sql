@@ -50,6 +50,21 @@ select cmp_ok(avg(blocks) filter (where n between s.low and s.low + 39), '<=', 1
               what || ' costs the same after many more messages, ' || s.name)
 from costs, (values (41, 'without statistics'), (81, 'with statistics')) as s (low, name) group by what, s.low, s.name;
 
+-- A new generation enters every index, so batches must not start one at each push.
+create function pg_temp.generations(p_batch int) returns bigint language plpgsql as $$
+declare
+    v_seen bigint[];
+begin
+    for i in 1 .. 129 loop
+        perform pg_temp.push('b' || p_batch, 'p', array(
+            select i || '-' || n from generate_series(1, p_batch) as n));
+        v_seen := v_seen || generation from queen.log_partition_v1(pg_temp.pid('b' || p_batch));
+    end loop;
+    return count(distinct g) from unnest(v_seen) as g;
+end $$;
+select is(pg_temp.generations(batch), 5::bigint, 'a generation takes 32 pushes of ' || batch)
+from unnest('{1,7,100}'::int[]) as batch;
+
 -- One partition keeps its lease while 40,000 rows enter and leave the list.
 select pg_temp.push('q', 'p', '{held}'), pg_temp.pop('q', 'w', p_lease => 3600);
 select queen.log_provision_v1('{q}', '{other}');
