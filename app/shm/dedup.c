@@ -70,6 +70,7 @@ struct dedup_index {
     struct dedup_tables tables;
     struct dedup_shard shards[DEDUP_SHARDS];
     _Atomic uint64_t wishes[DEDUP_WISHES]; /* partitions to read up on, for whoever has the time */
+    uint64_t secret;                       /* of partition_hash() */
 };
 
 size_t dedup_plan(struct shm *shm, size_t mb, size_t at, size_t *reserved)
@@ -105,6 +106,7 @@ size_t dedup_plan(struct shm *shm, size_t mb, size_t at, size_t *reserved)
 void dedup_init(struct shm *shm)
 {
     dedup_tables_init(shm);
+    arc4random_buf(&shm->dedup->secret, sizeof shm->dedup->secret);
     for (size_t i = 0; i < DEDUP_SHARDS; i++)
         shm_lock_init(&shm->dedup->shards[i].lock);
 }
@@ -159,14 +161,12 @@ void dedup_pass_visitors(struct shm *shm)
 
 /* --- the records --- */
 
-static uint64_t partition_hash(struct slice queue, struct slice partition)
+/* Nothing compares the names themselves, and a vouch decides where a segment is stored. So the seed
+ * is secret: a client must not be able to choose a name with the hash of another. */
+static uint64_t partition_hash(const struct shm *shm, struct slice queue, struct slice partition)
 {
-    XXH3_state_t state;
-    XXH3_INITSTATE(&state);
-    (void)XXH3_64bits_reset_withSeed(&state, queue.n);
-    (void)XXH3_64bits_update(&state, queue.p, queue.n);
-    (void)XXH3_64bits_update(&state, partition.p, partition.n);
-    uint64_t h = XXH3_64bits_digest(&state);
+    uint64_t seed = XXH3_64bits_withSeed(queue.p, queue.n, shm->dedup->secret);
+    uint64_t h = XXH3_64bits_withSeed(partition.p, partition.n, seed);
     return h == 0 ? 1 : h; /* never the unused mark */
 }
 
@@ -360,7 +360,7 @@ struct dedup_vouch dedup_ask(struct shm *shm, struct slice queue, struct slice p
 {
     struct dedup_question q;
     size_t begin = suspects->count;
-    q.partition = partition_hash(queue, partition);
+    q.partition = partition_hash(shm, queue, partition);
     q.hashes = hashes;
     q.vouch = no_vouch;
     for (q.first = 0; q.first < count; q.first += DEDUP_STEP) {
@@ -471,13 +471,13 @@ static void learn(struct shm *shm, uint64_t partition, const struct dedup_vouch 
 void dedup_note(struct shm *shm, struct slice queue, struct slice partition,
                 const struct dedup_vouch *vouch, const struct dedup_news *news)
 {
-    learn(shm, partition_hash(queue, partition), vouch, news);
+    learn(shm, partition_hash(shm, queue, partition), vouch, news);
 }
 
 void dedup_note_bare(struct shm *shm, struct slice queue, struct slice partition,
                      const struct uuid *partition_id, int64_t created_us)
 {
-    uint64_t hash = partition_hash(queue, partition);
+    uint64_t hash = partition_hash(shm, queue, partition);
     bool found;
     record_reserve(shm, hash);
     struct dedup_visit v = dedup_enter(shm, shard_of(hash));

@@ -12,7 +12,7 @@
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
 /* Raise it with every change of a struct in the segment, except a counter that is added last. */
-#define SHM_LAYOUT_VERSION 12u
+#define SHM_LAYOUT_VERSION 13u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 

@@ -252,6 +252,23 @@ static void what_left_every_window_gives_its_memory_back(void **state)
     assert_int_equal(p.suspects.count, 0);
 }
 
+/* XXH3 multiplies the first 8 bytes of a text by the next 8, each mixed with a public constant and
+ * the seed. With a seed that is known, these first bytes make the next ones count for nothing. */
+static void a_chosen_name_does_not_get_the_vouch_of_another(void **state)
+{
+    struct fixture *f = *state;
+    const struct slice queue = SLICE_LITERAL("\xc0\xfe\x6c\x39\x23\xa4\x4b\xbe");
+    const struct slice mine = SLICE_LITERAL("11111111and the same end");
+    const struct slice other = SLICE_LITERAL("22222222and the same end");
+    const struct uuid id = {{1}};
+    const struct txn_hash hash = {};
+    struct dedup_suspects suspects = {};
+    dedup_note_bare(f->shm, queue, mine, &id, 1);
+    struct dedup_vouch vouch = dedup_ask(f->shm, queue, mine, &hash, 1, &suspects);
+    assert_true(uuid_equal(&vouch.partition_id, &id));
+    assert_int_equal(dedup_ask(f->shm, queue, other, &hash, 1, &suspects).record, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +283,7 @@ int main(void)
         DEDUP_TEST(a_record_lost_during_a_push_forgets_nothing),
         DEDUP_TEST(a_late_note_leaves_no_hole),
         DEDUP_TEST(offsets_beyond_forty_bits),
+        DEDUP_TEST(a_chosen_name_does_not_get_the_vouch_of_another),
         DEDUP_TEST(one_id_again_and_again),
         DEDUP_TEST(a_full_memory_forgets_the_oldest),
         DEDUP_TEST(what_left_every_window_gives_its_memory_back),
