@@ -63,21 +63,29 @@ struct push_machine {
     struct push_group *groups;
     size_t group_count;
     struct push_gate gate;
-    struct push_spool_bar bar;
     size_t unsettled;    /* items that the storing step has not reported yet */
     unsigned key_claims; /* how often its keys were claimed */
     bool has_claimed;    /* the keys of the items that it is storing were claimed */
     bool conditional;    /* an item that it is storing has a condition */
     bool turned_back; /* the fusion, or a repeat of a conditional append, has left items pending */
     bool withholds;   /* an item is withheld from the spool */
+    bool knows_bar;   /* spool_bar is decided */
 };
 
 static void push_resume(struct push_machine *m);
 
 static void push_finish(struct push_machine *m, enum push_outcome outcome)
 {
-    m->push->spool_bar = m->bar.why;
     m->done(m->push, outcome);
+}
+
+/* The first answer holds for the whole call. Only a call that needs the spool pays for it. */
+static bool on_spool_needed(struct push_machine *m)
+{
+    if (!m->knows_bar)
+        m->push->spool_bar = push_spool_bar(m->push);
+    m->knows_bar = true;
+    return m->push->spool_bar == nullptr;
 }
 
 static void push_arrange(struct push_machine *m)
@@ -190,7 +198,7 @@ static void push_claim_keys(struct push_machine *m)
 static void on_settled(struct push_machine *m, size_t count, const struct push_verdict *verdict)
 {
     struct push_call *push = m->push;
-    const char *failure = verdict->barred ? m->bar.why : verdict->failure;
+    const char *failure = verdict->barred ? m->push->spool_bar : verdict->failure;
     if (failure != NULL && (verdict->barred || push->failure[0] == '\0'))
         (void)snprintf(push->failure, sizeof push->failure, "%s", failure);
     if (verdict->refusal != NULL)
@@ -440,8 +448,8 @@ bool push_call_begin(struct push_call *push, struct worker *w, struct request *r
     *push = (struct push_call){.w = w,
                                .r = r,
                                .deadline_ms = admission_deadline_ms(r),
-                               .bar = &m->bar,
                                .machine = m,
+                               .may_spool = on_spool_needed,
                                .settled = on_settled};
     if (!admission_dispatched_before(r))
         WORKER_COUNT(w, push_requests, 1);

@@ -21,7 +21,7 @@
 
 #include "worker/append/push_limit.h"
 
-/* Only after the first do the items have results. */
+/* Only after PUSH_CALL_SETTLED do the items have results. */
 enum push_outcome {
     PUSH_CALL_SETTLED,       /* single items may still have failed */
     PUSH_CALL_REFUSED,       /* for the reason in `refusal`; nothing is stored */
@@ -66,8 +66,8 @@ struct push_call {
     bool limited;         /* its queue has maxSize, and it tries the fusion first */
     bool spools;          /* its items go to the spool */
     bool may_withhold;    /* it can still be declined, so its items may stay out of the spool */
-    struct push_spool_bar *bar;
     struct push_machine *machine;
+    bool (*may_spool)(struct push_machine *machine);
     void (*settled)(struct push_machine *machine, size_t count, const struct push_verdict *verdict);
 };
 

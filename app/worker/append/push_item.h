@@ -142,7 +142,7 @@ static inline const struct push_item *push_item_original(const struct push_item 
     return item->leader != NULL ? item->leader : item;
 }
 
-/* Bounds the memory of one request. An item costs about 500 bytes, with the arrays it outgrew. */
+/* Bounds the memory of one request. An item costs a few hundred bytes. */
 enum { PUSH_MAX_ITEMS = 100000 };
 
 /* Gives the pending and delayed items for Default their partitions, if their queue has the option

@@ -174,7 +174,7 @@ static bool push_is_ordered(const struct push_call *push)
     return false;
 }
 
-static const char *push_spool_bar(const struct push_call *push)
+const char *push_spool_bar(const struct push_call *push)
 {
     const struct settings *settings = &push->w->settings;
     if (!settings->spool)
@@ -185,13 +185,6 @@ static const char *push_spool_bar(const struct push_call *push)
         return nullptr;
     return "this host cannot store the push now, and a push through another host could overtake "
            "it in the spool. Send it again, to any host";
-}
-
-bool push_spool_admits(const struct push_call *push)
-{
-    if (!push->bar->decided)
-        *push->bar = (struct push_spool_bar){.decided = true, .why = push_spool_bar(push)};
-    return push->bar->why == nullptr;
 }
 
 void push_spool_add(struct worker *w, struct push_item *item)

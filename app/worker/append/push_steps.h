@@ -95,16 +95,16 @@ size_t push_whole_add(const struct push_call *push);
 
 [[nodiscard]] bool push_spool_start(struct worker *w, struct err *err);
 
-/* What push_spool_admits() has decided for a call. */
-struct push_spool_bar {
-    bool decided;
-    const char *why; /* NULL = the call may use the spool */
-};
+/* Why the call may not use the spool, or NULL. A push through a peer would overtake a spooled one.
+ * So a host with peers spools a call that has an ordered item only in maintenance, or as a
+ * balancer's last resort. */
+const char *push_spool_bar(const struct push_call *push);
 
-/* Whether the call may use the spool. The first answer holds for the whole call. A push through a
- * peer would overtake a spooled one. So a host with peers spools a call that has an ordered item
- * only in maintenance, or as a balancer's last resort. */
-bool push_spool_admits(const struct push_call *push);
+/* Asks the call, which keeps to its first answer. */
+static inline bool push_spool_admits(const struct push_call *push)
+{
+    return push->may_spool(push->machine);
+}
 
 /* Settles the item as PUSH_BUFFERED once its record is durable, never from within. It fails if the
  * record cannot be written, and in these cases:
