@@ -463,15 +463,20 @@ bool json_next_member(struct json_iter *it, struct json_value *key, struct json_
     return true;
 }
 
-size_t json_length(const struct json_document *document, struct json_value array)
+size_t json_count(struct json_value array)
 {
     struct json_value element;
-    size_t length = 0;
-    if (array.raw.p == document->bulk.p)
-        return document->bulk_length;
+    size_t count = 0;
+    if (array.type != JSON_ARRAY)
+        return 0;
     for (struct json_iter it = json_iterate(array); json_next(&it, &element);)
-        length++;
-    return length;
+        count++;
+    return count;
+}
+
+size_t json_length(const struct json_document *document, struct json_value array)
+{
+    return array.raw.p == document->bulk.p ? document->bulk_length : json_count(array);
 }
 
 /* The index of the field with this name, or `count`. */

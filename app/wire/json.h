@@ -38,8 +38,8 @@ struct json_value {
 /* What the validation learns of a text. */
 struct json_document {
     struct json_value root;
-    /* The longest array or object directly inside the root, and the number of its elements. A batch
-     * is most of its text, and with these nothing scans it only to find its end or its length. */
+    /* The longest array or object with elements that is directly inside the root, and their number.
+     * That is a batch, which nothing then scans only to find its end or its length. */
     struct slice bulk;
     size_t bulk_length;
     size_t fault; /* after a failure, the offset of that place */
@@ -47,7 +47,10 @@ struct json_document {
 [[nodiscard]] bool json_validate_document(struct slice text, struct json_document *out,
                                           struct err *err);
 
-/* The number of elements of an array in the document. */
+/* The number of elements of an array, or 0 for any other value. */
+size_t json_count(struct json_value array);
+
+/* The same for an array in the document. Its bulk needs no scan. */
 size_t json_length(const struct json_document *document, struct json_value array);
 
 /* The value of a text that was validated earlier, without a scan. A blank text is JSON_ABSENT. */

@@ -311,12 +311,9 @@ bool json_field_range(struct json_value v, const char *name, int64_t low, int64_
 bool json_field_list(struct json_value v, const char *name, size_t max, size_t *count,
                      struct err *err)
 {
-    struct json_value element;
-    *count = 0;
+    *count = json_count(v);
     if (v.type != JSON_ARRAY)
         return err_set(err, "%s must be an array", name);
-    for (struct json_iter it = json_iterate(v); json_next(&it, &element);)
-        ++*count;
     return *count <= max ||
            err_set(err, "%s has %zu elements, the limit is %zu", name, *count, max);
 }

@@ -103,7 +103,7 @@ static int cycle_parse_ops(struct cycle *c, struct json_value array, struct err 
 {
     struct arena *arena = request_arena(c->r);
     struct json_value element;
-    size_t count = streams_count(array);
+    size_t count = json_count(array);
     if (json_present(array) && array.type != JSON_ARRAY) {
         (void)err_set(err, "state_ops must be an array, found %s", json_type_name(array.type));
         return 400;

@@ -11,7 +11,7 @@ int stream_sinks_parse(struct worker *w, struct json_value array, struct request
                        const struct uuid *source, struct stream_sinks *out, struct err *err)
 {
     struct arena *arena = request_arena(r);
-    *out = (struct stream_sinks){.count = streams_count(array)};
+    *out = (struct stream_sinks){.count = json_count(array)};
     if (json_present(array) && array.type != JSON_ARRAY) {
         (void)err_set(err, "push_items must be an array, found %s", json_type_name(array.type));
         return 400;

@@ -47,16 +47,6 @@ bool streams_read_body(struct request *r, const struct json_field *fields, size_
     return json_field_pick(body, fields, count, err);
 }
 
-size_t streams_count(struct json_value array)
-{
-    size_t n = 0;
-    struct json_value element;
-    for (struct json_iter it = json_iterate(array);
-         array.type == JSON_ARRAY && json_next(&it, &element);)
-        n++;
-    return n;
-}
-
 struct register_call {
     struct admin_call admin;
     struct slice name, source, sink, hash; /* sink.p = NULL: none */
@@ -237,7 +227,7 @@ static bool state_parse_keys(struct state_call *call, struct json_value keys, st
 {
     struct arena *arena = request_arena(call->admin.r);
     struct json_value element;
-    size_t count = streams_count(keys);
+    size_t count = json_count(keys);
     if (json_present(keys) && keys.type != JSON_ARRAY)
         return err_set(err, "keys must be an array, found %s", json_type_name(keys.type));
     if (count > STREAMS_MAX_ELEMENTS)

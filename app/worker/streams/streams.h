@@ -25,7 +25,4 @@ void streams_handle_cycle(const struct route_call *c);
 [[nodiscard]] bool streams_read_body(struct request *r, const struct json_field *fields,
                                      size_t count, struct err *err);
 
-/* Number of elements. */
-size_t streams_count(struct json_value array);
-
 #endif

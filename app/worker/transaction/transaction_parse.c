@@ -323,17 +323,6 @@ static bool refuse_rider(struct txn_parse *p, const struct refusal *rider)
     return false;
 }
 
-/* 0 unless it is an array. */
-static size_t element_count(struct json_value array)
-{
-    struct json_value element;
-    size_t count = 0;
-    for (struct json_iter it = json_iterate(array);
-         array.type == JSON_ARRAY && json_next(&it, &element);)
-        count++;
-    return count;
-}
-
 /* What only a transaction refuses of its key/value operations. */
 static bool check_kv(struct txn_parse *p, struct json_value kv)
 {
@@ -341,7 +330,7 @@ static bool check_kv(struct txn_parse *p, struct json_value kv)
     const struct json_field fields[] = {{"op", &op}, {"keys", &keys}};
     struct slice name;
     struct err err;
-    size_t count = element_count(kv), key_count = 0, index = 0;
+    size_t count = json_count(kv), key_count = 0, index = 0;
     if (count > TXN_MAX_KV_OPS)
         return refuse(p, 400,
                       "%zu kv operations in one transaction, the ceiling on this wire is %d", count,
@@ -357,7 +346,7 @@ static bool check_kv(struct txn_parse *p, struct json_value kv)
                           "kv operation at index %zu: getPrefix is not available inside a "
                           "transaction; it lives only on POST /api/v1/kv",
                           index);
-        key_count += keys.type == JSON_ARRAY ? element_count(keys) : 1;
+        key_count += keys.type == JSON_ARRAY ? json_count(keys) : 1;
     }
     return key_count <= TXN_MAX_KV_KEYS ||
            refuse(p, 400, "%zu kv keys in one transaction, the ceiling on this wire is %d",
@@ -435,7 +424,7 @@ bool transaction_parse(struct worker *w, struct request *r, struct txn_request *
     if (!json_field_body(json, JSON_FIELDS(fields), &err))
         return refuse(&p, 400, "bad body: %s", err.text);
     for (size_t i = FIRST_RIDER; i < sizeof fields / sizeof *fields; i++)
-        req->rider_count += element_count(*fields[i].out);
+        req->rider_count += json_count(*fields[i].out);
     bool ok =
         parse_riders(&p, kv, timers) && transaction_parse_positions(w, r, positions, req, refusal);
     if (ok && operations.type != JSON_ARRAY &&
