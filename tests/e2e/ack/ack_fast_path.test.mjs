@@ -72,6 +72,22 @@ describe('ack fast path', () => {
         });
     }
 
+    it('a batch is completed although one message is named twice', async () => {
+        for (const complete of [
+            async (batch) => (await batch.ack([['a'], ['b'], ['b']])).map((r) => r.success),
+            async ({ messages: [a, b] }) => {
+                const operations = [a, b, b].map(({ transactionId, partitionId, leaseId, consumerGroup }) => (
+                    { type: 'ack', transactionId, partitionId, leaseId, consumerGroup, status: 'completed' }));
+                const response = await fetch(`${c.instance.url}/api/v1/transaction`, { method: 'POST', body: JSON.stringify({ operations }) });
+                return (await response.json()).results.map((r) => r.success);
+            },
+        ]) {
+            const { queue, batch } = await leased(['a', 'b', 'c'], { batch: 2 });
+            assert.deepEqual(await complete(batch), [true, true, true]);
+            await c.queen.take(queue, ['c']);
+        }
+    });
+
     it('acks of parts of a batch are committed by the flusher, and the last one frees the partition', async () => {
         const { queue, batch } = await leased(['a', 'b', 'c', 'd', 'e', 'f'], { batch: 5 });
         const moved = await counted(async () => {
