@@ -29,7 +29,7 @@ struct filter_runs {
 void filter_runs_add(struct filter_runs *runs, struct store_message message,
                      struct filter_origin origin);
 
-/* $1 to $6 of filter_commit_v1. */
+/* $1 to $5 of filter_commit_v1. */
 #define FILTER_RUNS_TYPES PG_COMPOSITE, PG_BYTEA_ARRAY, PG_UUID_ARRAY, PG_INT8_ARRAY, PG_TEXT
 void filter_runs_bind(struct filter_runs *runs, struct store store, struct pg_params *params);
 

@@ -21,7 +21,7 @@ int txn_hash_compare(const void *a, const void *b);
 /* A message's share in a checksum of which id stands at which offset. The shares are added up. */
 uint32_t txn_hash_at(const struct txn_hash *hash, int64_t offset);
 
-/* The same for lists that differ only in their order. */
+/* A hash of the list that ignores its order. Repeats count. */
 struct txn_hash txn_hash_fingerprint(const struct txn_hash *hashes, size_t count);
 
 /* Whether a hash occurs twice. Sorts them. */

@@ -17,7 +17,6 @@
 #include "worker/schedules/schedule_row.h"
 #include "worker/wait/wake.h"
 
-/* The push takes its queue from the hold, so it runs after it, and only if the schedule is held. */
 /* The push refers to `held`, so that it runs only once the schedule is held. */
 PG_STATEMENT(push_statement, "schedule_run",
              "select " STORE_COLUMNS
