@@ -10,6 +10,12 @@
  * finer than a process can mint, so counting up does not run ahead of the clock. */
 #define FRACTION_BITS 18
 
+static void uuid_set_ms(struct uuid *u, uint64_t ms)
+{
+    for (int i = 0; i < 6; i++)
+        u->bytes[i] = (uint8_t)(ms >> (40 - 8 * i));
+}
+
 static struct uuid uuid_random_at(uint64_t ms)
 {
     /* The pool is refilled by the kernel, 256 ids a call, so minting costs no system call of its
@@ -26,8 +32,7 @@ static struct uuid uuid_random_at(uint64_t ms)
         left = sizeof pool;
     }
     struct uuid u;
-    for (int i = 0; i < 6; i++)
-        u.bytes[i] = (uint8_t)(ms >> (40 - 8 * i));
+    uuid_set_ms(&u, ms);
     left -= 10;
     memcpy(u.bytes + 6, pool + left, 10);
     u.bytes[6] = (uint8_t)(0x70u | (u.bytes[6] & 0x0fu));
@@ -37,11 +42,16 @@ static struct uuid uuid_random_at(uint64_t ms)
 
 struct uuid uuid_v7_ordered(void)
 {
-    static uint64_t sequence = 0;
+    static uint64_t sequence = 0, drawn_ms = 0;
+    static struct uuid u;
     uint64_t us = (uint64_t)clock_wall_us();
     uint64_t now = ((us / 1000u) << FRACTION_BITS) + ((us % 1000u) << FRACTION_BITS) / 1000u;
     sequence = now > sequence ? now : sequence + 1;
-    struct uuid u = uuid_random_at(sequence >> FRACTION_BITS);
+    if (drawn_ms != us / 1000u) {
+        drawn_ms = us / 1000u;
+        u = uuid_v7();
+    }
+    uuid_set_ms(&u, sequence >> FRACTION_BITS);
     u.bytes[6] = (uint8_t)(0x70u | ((sequence >> 14) & 0x0fu));
     u.bytes[7] = (uint8_t)(sequence >> 6);
     u.bytes[8] = (uint8_t)(0x80u | (sequence & 0x3fu));

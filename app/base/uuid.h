@@ -20,7 +20,8 @@ struct uuid uuid_v7(void);
 
 /* For message ids: one that sorts after all that this process minted before (RFC 9562, section 6.2,
  * method 3). The clients' stream runners sort a batch by createdAt and id. Its time stays ahead
- * after the clock steps back, so it cannot be a request id, whose age SQL reads. */
+ * after the clock steps back, so it cannot be a request id, whose age SQL reads. The ids of one
+ * millisecond share their random bits, which a segment then stores only once. So it is no secret. */
 struct uuid uuid_v7_ordered(void);
 
 /* Lower case, dashes, no NUL: exactly UUID_TEXT_SIZE bytes. */

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include <stdlib.h>
+#include <time.h>
 
 #define TEXT "0195f3c2-7b1a-7e50-9f4e-00deadbeef01"
 
@@ -98,8 +99,11 @@ static void check_minted(struct uuid (*mint)(void))
     memset(ones, 0xff, sizeof ones); /* bits that were 1 in all ids */
     memset(zeros, 0xff, sizeof zeros);
     uint64_t before = (uint64_t)clock_wall_us() / 1000u;
-    for (size_t i = 0; i < COUNT; i++)
+    for (size_t i = 0; i < COUNT; i++) {
+        if (i % 1000 == 0) /* ordered ids get new random bits in each millisecond */
+            (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         u[i] = mint();
+    }
     uint64_t after = (uint64_t)clock_wall_us() / 1000u;
     for (size_t i = 0; i < COUNT; i++) {
         assert_int_equal(u[i].bytes[6] >> 4, 7);
@@ -137,6 +141,17 @@ static void minted_ids_ascend(void **)
     }
 }
 
+static void ordered_ids_share_random_bits_within_a_millisecond(void **)
+{
+    struct uuid last = uuid_v7_ordered();
+    for (size_t i = 0; i < 100000; i++) {
+        struct uuid next = uuid_v7_ordered();
+        bool shared = memcmp(last.bytes + 9, next.bytes + 9, 7) == 0;
+        assert_int_equal(shared, uuid_ms(&last) == uuid_ms(&next));
+        last = next;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +160,7 @@ int main(void)
         cmocka_unit_test(other_forms_are_refused),
         cmocka_unit_test(minted_ids),
         cmocka_unit_test(minted_ids_ascend),
+        cmocka_unit_test(ordered_ids_share_random_bits_within_a_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
