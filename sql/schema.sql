@@ -122,7 +122,7 @@ create table queen.log_partitions (
     oldest_live_at timestamptz,              -- of the oldest segment; NULL = none
     oldest_txn_at timestamptz,               -- of the oldest row in log_txns; NULL = none
     created_at timestamptz not null default now(),
-    generation bigint not null default 0,    -- rises with every 32 messages, so that a look-up skips old row versions
+    generation bigint not null default 0,    -- rises after about 32 segments, so that a look-up skips old row versions
     dormant boolean not null default true,   -- some group may lack a row in log_work, so the next push lists the partition
     epoch bigint not null default 0,         -- of the newest segment
     first_offset bigint,                     -- where it continues the other partition that clients know as Default; NULL = 0
@@ -399,7 +399,7 @@ create table queen.log_consumers (
     failed_offset bigint,                            -- the message that batch_retry_count was last raised for
     expiries lease_expiries,                         -- for maxDeliveries and why
     position_metadata text,                          -- the text that a transaction stored with a position
-    generation bigint not null default 0,            -- rises with every 32 messages, and never falls
+    generation bigint not null default 0,            -- rises after about 32 acks, and never falls
     last_error nack_error,                           -- of the last nack that gave a text (nack_error_v1)
     skips int8multirange,                            -- the last eight ranges that seeks and clears passed; only a search reads them
     sizing lease_sizing,                             -- set if autopilot sized the last lease (lease_sizing_v1)

@@ -65,6 +65,26 @@ end $$;
 select is(pg_temp.generations(batch), 5::bigint, 'a generation takes 32 pushes of ' || batch)
 from unnest('{1,7,100}'::int[]) as batch;
 
+create function pg_temp.cursor_generations(p_batch int) returns bigint language plpgsql as $$
+declare
+    c_queue constant text := 'b' || p_batch;
+    c_ids constant uuid[] := array[pg_temp.pid(c_queue)];
+    v_end bigint;
+    v_seen bigint[];
+begin
+    perform pg_temp.pop(c_queue, 'w', p_batch, p_auto => true);
+    for i in 1 .. 128 loop
+        select batch_end into strict v_end
+        from queen.log_pop_batch_v1(
+            '{1}', c_ids, '{g}', array[p_batch], '{60}', '{w}', '{f}', array[c_queue]);
+        perform queen.log_ack_multi_v2(c_ids, '{g}', '{w}', array[v_end], array[p_batch], '{0}');
+        v_seen := v_seen || generation from queen.log_cursor_v1(c_ids[1], 'g');
+    end loop;
+    return count(distinct g) from unnest(v_seen) as g;
+end $$;
+select is(pg_temp.cursor_generations(batch), 5::bigint, 'and 32 pops and acks of ' || batch)
+from unnest('{1,7,100}'::int[]) as batch;
+
 -- One partition keeps its lease while 40,000 rows enter and leave the list.
 select pg_temp.push('q', 'p', '{held}'), pg_temp.pop('q', 'w', p_lease => 3600);
 select queen.log_provision_v1('{q}', '{other}');

@@ -40,7 +40,7 @@ begin
                 then nextval('queen.log_cursor_changes')
             else c.last_change
         end,
-        generation = greatest(c.generation, c.total_consumed / 32),
+        generation = queen.generation_after_v1(c.generation, c.total_consumed),
         shelved = queen.log_unshelve_v1(row(c.*))
     where c.partition_id = p_row.partition_id
       and c.consumer_group = p_row.consumer_group

@@ -187,7 +187,7 @@ begin
             end,
             completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), acked.upto),
             last_error = queen.nack_error_v1(consumer.last_error, acked.upto),
-            generation = greatest(consumer.generation, consumer.total_consumed / 32),
+            generation = queen.generation_after_v1(consumer.generation, consumer.total_consumed),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         from (
             select resolved.pid, resolved.consumer_group, resolved.worker, resolved.row_place,

@@ -186,7 +186,7 @@ begin
         completed = consumer.completed + queen.cursor_completes_v1(p_cursor, v_done)
             + v_rows.completed_behind,
         last_error = queen.nack_error_v1(consumer.last_error, v_upto),
-        generation = greatest(consumer.generation, consumer.total_consumed / 32),
+        generation = queen.generation_after_v1(consumer.generation, consumer.total_consumed),
         jobs_floor = least(consumer.jobs_floor, p_now, p_cursor.lease_expires_at),
         shelved = queen.log_unshelve_v1(row(consumer.*))
     where consumer.partition_id = c_id

@@ -65,7 +65,7 @@ begin
             end,
             completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), ack.upto),
             last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
-            generation = greatest(consumer.generation, consumer.total_consumed / 32),
+            generation = queen.generation_after_v1(consumer.generation, consumer.total_consumed),
             shelved = queen.log_unshelve_v1(row(consumer.*))
         from (
             select input.pid, input.ord::int,

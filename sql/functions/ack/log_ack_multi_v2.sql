@@ -50,7 +50,8 @@ begin
             end,
             completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
             last_error = queen.nack_error_v1(c.last_error, i.upto),
-            generation = greatest(c.generation, c.total_consumed / 32),
+            generation = queen.generation_after_v1(
+                c.generation, c.total_consumed, p_counts[i.ord]),
             shelved = queen.log_unshelve_v1(row(c.*))
         from (
             select u.pid, u.ord::int, p_groups[u.ord] as consumer_group, p_ends[u.ord] as upto

@@ -44,7 +44,8 @@ begin
                         p_conflated => false, p_auto_acked => null, p_sizing => batch.sizing)
                 ),
             last_change = nextval('queen.log_cursor_changes'),
-            generation = greatest(consumer.generation, consumer.total_consumed / 32)
+            generation = queen.generation_after_v1(
+                consumer.generation, consumer.total_consumed, batch.upto - batch.wanted + 1)
         from (
             select claim.rank::int, locked.place, locked.wanted, part.upto, part.name, part.more,
                    plain.lease_seconds, segments.places, autopilot.sizing

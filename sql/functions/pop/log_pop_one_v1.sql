@@ -39,7 +39,7 @@ begin
                     message.wanted, message.wanted)
             ),
         last_change = nextval('queen.log_cursor_changes'),
-        generation = greatest(consumer.generation, consumer.total_consumed / 32)
+        generation = queen.generation_after_v1(consumer.generation, consumer.total_consumed)
     from (
         select claim.rank::int, locked.place, locked.wanted,
                part.name as partition,

@@ -77,7 +77,7 @@ begin
                                                     case when s.auto_ack then s.end_offset - c.committed end)),
             last_change = nextval('queen.log_cursor_changes'),
             completed = c.completed + case when s.auto_ack then s.end_offset - s.wanted + 1 else 0 end,
-            generation = greatest(c.generation, c.total_consumed / 32)
+            generation = queen.generation_after_v1(c.generation, c.total_consumed)
         from served s, queen.log_cursor_row_v1(s.id, s.consumer_group) as r
         where c.ctid = r.place and s.answer <= c_most
     ), counted as (

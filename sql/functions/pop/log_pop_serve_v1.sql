@@ -158,7 +158,8 @@ begin
                                                     case when b.auto_ack then b.messages end, b.sizing)),
             last_change = nextval('queen.log_cursor_changes'),
             completed = c.completed + case when b.auto_ack then b.messages else 0 end,
-            expiries = b.expiries, generation = greatest(c.generation, c.total_consumed / 32)
+            expiries = b.expiries,
+            generation = queen.generation_after_v1(c.generation, c.total_consumed, b.messages)
         from (select s.place, s.auto_ack, s.worker, s.lease_seconds, s.wanted, s.batch_end,
                      s.expiries, s.sizing, sum(s.take)::bigint as messages
               from served s

@@ -119,10 +119,7 @@ begin
             oldest_live_at = coalesce(p.oldest_live_at, v_now),
             oldest_txn_at = coalesce(p.oldest_txn_at, v_now),
             dormant = false,
-            generation = case
-                when p.last_offset / 32 >= p.generation + u.count then p.last_offset / 32
-                else p.generation
-            end
+            generation = queen.generation_after_v1(p.generation, p.last_offset, u.count)
         from unnest(p_segments.partition_ids, p_segments.counts)
             with ordinality as u (id, count, ord)
         cross join lateral queen.log_partition_row_v1(u.id) as seen

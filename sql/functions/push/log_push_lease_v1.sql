@@ -143,7 +143,7 @@ begin
                         row(c.*), v_now, p_workers[s.call], q.lease_seconds, s.base_offset,
                         s.base_offset + q.take - 1, false, null, v_sizing)),
                 last_change = nextval('queen.log_cursor_changes'),
-                generation = greatest(c.generation, c.total_consumed / 32)
+                generation = queen.generation_after_v1(c.generation, c.total_consumed)
             where c.ctid = k.place
               and c.jobs_floor is null
               and (q.take = 1 or not queen.lease_sizing_isolates_v1(v_sizing))

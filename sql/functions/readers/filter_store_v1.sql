@@ -63,7 +63,7 @@ begin
         oldest_live_at = coalesce(part.oldest_live_at, added.oldest),
         oldest_txn_at = coalesce(part.oldest_txn_at, added.oldest),
         dormant = false,
-        generation = greatest(part.generation, part.last_offset / 32)
+        generation = queen.generation_after_v1(part.generation, part.last_offset)
     from (
         select run.partition_id, max(run.end_offset) as last_offset, max(run.epoch) as epoch,
                min(run.created_at) as oldest, max(run.created_at) as newest

@@ -67,7 +67,7 @@ begin
                             c.set_aside, greatest(c.committed, r.next_offset - 1))
                 end,
                 consumption = queen.cursor_consumption_v1(row(c.*), v_now),
-                generation = c.generation + 1,
+                generation = queen.generation_after_v1(c.generation, c.total_consumed) + 1,
                 shelved = queen.log_unshelve_v1(row(c.*))
             from queen.positions_rows_v1(v_moves) as r
             cross join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m
