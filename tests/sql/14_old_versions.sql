@@ -55,7 +55,7 @@ create function pg_temp.generations(p_batch int) returns bigint language plpgsql
 declare
     v_seen bigint[];
 begin
-    for i in 1 .. 129 loop
+    for i in 1 .. 130 loop
         perform pg_temp.push('b' || p_batch, 'p', array(
             select i || '-' || n from generate_series(1, p_batch) as n));
         v_seen := v_seen || generation from queen.log_partition_v1(pg_temp.pid('b' || p_batch));
