@@ -114,14 +114,16 @@ describe('ack fast path', () => {
         await c.queen.take(queue, ['f']);
     });
 
-    it('order and repetition of the items do not matter to it', async () => {
-        const { queue, batch } = await leased(['a', 'b', 'c']);
-        const moved = await counted(async () => {
-            const results = await batch.ack([['c', 'ok'], ['a', 'success'], ['b'], ['a', 'acked'], ['c', 'completed']]);
-            assert.ok(results.every((r) => r.success && r.leaseReleased && !r.noop));
-        });
-        if (registry()) assert.ok(moved.ack_registry_hits >= 1);
-        await c.queen.nothing(queue);
+    it('the order of the items does not matter to it, and a repeated one gets the same answer without it', async () => {
+        const shuffled = [['c', 'ok'], ['a', 'success'], ['b']];
+        for (const [marks, hits] of [[shuffled, 1], [[...shuffled, ['a', 'acked'], ['c', 'completed']], 0]]) {
+            const { queue, batch } = await leased(['a', 'b', 'c']);
+            const moved = await counted(async () => {
+                assert.ok((await batch.ack(marks)).every((r) => r.success && r.leaseReleased && !r.noop));
+            });
+            if (registry()) assert.equal(moved.ack_registry_hits, hits);
+            await c.queen.nothing(queue);
+        }
     });
 
     it('a stale hit is refused by PostgreSQL and answered as the hash path does', async () => {
