@@ -16,7 +16,7 @@ const ROWS = [
 
 const INTRODUCTION = `## Speed
 
-These are messages or jobs per second on two cores. Below 1×, Queen is slower. [The benchmark](docs/performance.md) has the method and more loads.`;
+These are messages or jobs per second on two cores. Below 1×, Queen is slower. [The benchmark](docs/performance.md) has the method and more loads. Compare figures only within a row.`;
 
 const RATE_AND_RATIO = /^(\S+) \(([\d.]+)×\)$/;
 
