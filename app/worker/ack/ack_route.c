@@ -135,10 +135,12 @@ static void ack_handle(const struct route_call *c, bool batch)
     }
     if (json_present(route->params.next)) {
         struct slice lease = call->count > 0 ? call->items[0].lease_id : (struct slice){0};
-        route->pop = pop_next_new(c->w, c->r, route->params.next, call->consumer_group, lease);
-        if (route->pop == NULL)
+        struct pop_next *pop =
+            pop_next_new(c->w, c->r, route->params.next, call->consumer_group, lease);
+        if (pop == NULL) /* the answer has freed the route */
             return;
-        call->next_pop = pop_next_call(route->pop);
+        route->pop = pop;
+        call->next_pop = pop_next_call(pop);
     } else if (!request_input_accept(c->r)) {
         return;
     }

@@ -213,13 +213,14 @@ static bool show_read_cancelled(struct job_show *show, struct json_field field)
         return false;
     if (text.n == 0)
         return true;
-    if (find->offset >= 0)
-        request_answer_error(find->call.admin.r, 400, "give either cancelledId or offset");
-    else if (!uuid_read(text, &show->id))
-        request_answer_error(find->call.admin.r, 400, "cancelledId must be a UUID");
-    else
+    if (find->offset < 0 && uuid_read(text, &show->id)) {
         find->cancelled = &show->id;
-    return find->cancelled != NULL;
+        return true;
+    }
+    request_answer_error(find->call.admin.r, 400, "%s",
+                         find->offset >= 0 ? "give either cancelledId or offset"
+                                           : "cancelledId must be a UUID");
+    return false;
 }
 
 void job_handle_get(const struct route_call *c)
