@@ -542,10 +542,14 @@ void transaction_handle(const struct route_call *c)
     admission_call_init(t->r, &t->pg);
     if (!admission_dispatched_before(t->r))
         WORKER_COUNT(t->w, transactions, 1);
-    if (!transaction_parse(t->w, t->r, req, &t->result.refusal)) {
-        if (t->result.refusal.status == 429)
+    struct txn_refusal refusal = {}; /* not in the arena, which admission may free */
+    if (!transaction_parse(t->w, t->r, req, &refusal)) {
+        if (refusal.status == PUSH_BINARY_WAITS)
+            return;
+        t->result.refusal = refusal;
+        if (refusal.status == 429)
             request_answer_overloaded(t->r);
-        else if (t->result.refusal.status != PUSH_BINARY_WAITS)
+        else
             transaction_refuse(t);
     } else if (transaction_operation_count(req) == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));

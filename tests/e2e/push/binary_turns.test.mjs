@@ -1,4 +1,4 @@
-// A binary body waits for its turn by what it expands to. The lines are so patient that nothing is refused.
+// A binary body waits for its turn by what it expands to. The lines are so patient that only a full one refuses.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -71,6 +71,20 @@ describe('binary bodies that expand', () => {
         }
         assert.equal((await counters()).transactions, 5);
     });
+
+    for (const [route, body] of [
+        ['push', () => binaryPush(ZSTD, [unique(), 'p', large])],
+        ['transaction', () => binaryTransaction(0, { operations: [] }, [unique(), 'p', large])],
+    ]) {
+        it(`a ${route} that finds its line full gets 429, and the others are stored`, async () => {
+            const [send, same] = [sender(route), body()];
+            const release = await stall();
+            const sent = times(100, () => send(same));
+            await Promise.race(sent).finally(release);
+            const statuses = new Set((await Promise.all(sent)).map(({ status }) => (status < 300 ? 'stored' : status)));
+            assert.deepEqual(statuses, new Set(['stored', 429]));
+        });
+    }
 
     it('an answer that no budget can hold gets 413, like the same items in JSON', async () => {
         const [push, queue] = [sender('push'), longName()];
