@@ -17,12 +17,16 @@ as $$
     from (
         select named.name, listed.queue_id, listed.partition_id, listed.entries
         from (
-            select e.queue_id, e.partition_id, array_agg(e) as entries
-            from queen.feed_entries e
-            where e.tenant = p_tenant
-              and e.position between p_from and p_upto
-              and (e.ts < p_filter.since) is not true
-            group by e.queue_id, e.partition_id
+            select found.queue_id, found.partition_id, array_agg(found.entry) as entries
+            from (
+                select stored as entry, stored.queue_id, stored.partition_id
+                from queen.feed_entries stored
+                where stored.tenant = p_tenant
+                  and stored.position between p_from and p_upto
+                  and (stored.ts < p_filter.since) is not true
+                offset 0 -- or the plan may read a whole index that is sorted for the grouping
+            ) as found
+            group by found.queue_id, found.partition_id
         ) as listed
         cross join lateral queen.feed_queue_v1(p_tenant, listed.queue_id) as q
         cross join lateral (select queen.name_plain_v1(q.name) offset 0) as named (name)

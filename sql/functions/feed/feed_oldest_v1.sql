@@ -35,12 +35,12 @@ begin
     for v_head in
         select part.id, head.*
         from (
-            select unnest(p_partition_ids)
-            union
-            select listed.partition_id
-            from queen.feed_backlog listed
-            where listed.tenant = p_state.tenant
-              and listed.head_at between p_state.backlog_from and upto
+            -- For a union, PostgreSQL 18 may read the whole backlog in the order of its key.
+            select distinct unnest(p_partition_ids || array(
+                select listed.partition_id
+                from queen.feed_backlog listed
+                where listed.tenant = p_state.tenant
+                  and listed.head_at between p_state.backlog_from and upto))
         ) as part (id)
         cross join lateral queen.feed_head_v1(part.id) as head
         order by head.created_at
