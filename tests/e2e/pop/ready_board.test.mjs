@@ -206,6 +206,7 @@ describe('ready board, with no fallback poll to lean on', () => {
             for (;;) {
                 const answer = await promptly(c.queen.pop(queue, options), `${got.length} messages came, and no more`);
                 if (answer.status === 204) return;
+                assert.equal(answer.status, 200, answer.text);
                 assert.ok(answer.json.messages.length <= options.batch);
                 got.push(...ids(answer));
                 await new Batch(c.queen, answer.json).complete();
