@@ -10,7 +10,7 @@ select p.id, c.consumer_group, c.total_consumed, greatest(p.last_offset - greate
 from queen.log_partitions p join queen.log_consumers c on c.partition_id = p.id
 where c.epoch >= queen.log_group_id_v1(p.queue_id, c.consumer_group);
 create view pg_temp.partitions as
-select p.id, p.last_offset - p.log_start + 1 as total, p.last_offset + 1 as pushed,
+select p.id, p.last_offset - p.log_start + 1 as total, p.last_offset + 1 - coalesce(p.resumed_offset, 0) as pushed,
        coalesce((select max(c.lag) from pg_temp.cursors c where c.id = p.id), p.last_offset - p.log_start + 1) as pending,
        coalesce((select sum(c.total_consumed) from pg_temp.cursors c where c.id = p.id), 0) as consumed,
        (select count(*) from queen.log_dlq d where d.partition_id = p.id) as dead
