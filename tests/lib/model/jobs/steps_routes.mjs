@@ -100,10 +100,14 @@ export async function countJobs(t) {
     const inOrder = (cursor) => (cursor instanceof JobCursor ? 0 : cursor.log.end - cursor.head);
     const delayed = sum((cursor) => (cursor instanceof JobCursor ? 0 : inOrder(cursor) - cursor.releasedCount)) + inState('scheduled');
     const pending = inState('scheduled') + inState('ready') + inState('running') + inState('retrying') + sum(inOrder);
+    // Nothing in a partition counts as ready while its lease holds only deleted messages.
+    const holdsDeleted = (cursor) => !(cursor instanceof JobCursor) && cursor.batch && cursor.liveLease && cursor.leasedCount === 0;
+    const readyRows = (cursor) => openJobs(cursor).filter(({ state }) => state === 'ready').length;
+    const blocked = sum((cursor) => (holdsDeleted(cursor) ? cursor.releasedCount + readyRows(cursor) : 0));
     const { counts } = await t.call('GET', jobsPath(t) + query({ consumerGroup: group, limit: 0 }));
     const depth = await t.call('GET', `/resources/queues/${t.queue}/depth${query({ group })}`);
     t.expect(`open, pending, running and scheduled for ${group}`, [counts.ready + counts.running + counts.retrying, depth.pending, counts.running, counts.scheduled],
-        [pending - delayed, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)),
+        [pending - delayed - blocked, pending, inState('running') + sum((cursor) => (cursor.batch ? cursor.leasedCount : 0)),
             delayed + (model.scheduled ? 1 : 0) + model.keys.delayed.length]);
     t.expect(`retries of ${group}`, counts.retrying, inState('retrying') + sum((cursor) => (cursor.pausing ? 1 : 0)));
     t.expect('held jobs, in the counts and the depth', [counts.held ?? 0, depth.held ?? 0], [model.keys.held.length, model.keys.held.length]);
