@@ -59,7 +59,9 @@ async function act(t, action, job, change, { status = 200, running } = {}) {
 }
 
 export function cancel(t) {
-    const job = someJob(t, t.random.pick([['scheduled', 'ready'], ['retrying'], ['running']]));
+    const picked = someJob(t, t.random.pick([['scheduled', 'ready'], ['retrying'], ['running']]));
+    // A retry in order is rare and short, so it goes first.
+    const job = GROUPS.flatMap((group) => t.model.cursorsOf(group)).flatMap(openJobs).find(({ isPausing }) => isPausing) ?? picked;
     if (!job) return false;
     const running = job.cursor instanceof JobCursor && t.random.chance(0.5), cancels = running || job.state !== 'running';
     return act(t, 'cancel', job, cancelInModel, { status: cancels ? 200 : 409, running });
