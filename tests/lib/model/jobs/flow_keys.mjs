@@ -155,6 +155,7 @@ export class FlowKeys {
         if (OPEN_STATES.includes(state)) return 'open';
         if (state === 'dead') return 'dead';
         if (state === 'cancelled' || cursor.rows.dropped.has(offset)) return 'cancelled';
+        if (outcomes.size > 0 && !outcomes.has(cursor) && offset < cursor.log.start) return 'completed'; // the group came after the deletion
         const wasRewound = cursor.log === cursor.queue.jobs && cursor.rows.history.findLast((entry) => entry.offset === offset)?.outcome === 'completed';
         if (wasRewound && LEFT_TO_HISTORY[removedBy]?.includes(before)) return 'completed';
         return ['open', 'dead'].includes(before) ? removedBy ?? 'completed' : before;
