@@ -77,12 +77,12 @@ describe('binary bodies that expand', () => {
         ['transaction', () => binaryTransaction(0, { operations: [] }, [unique(), 'p', large])],
     ]) {
         it(`a ${route} that finds its line full gets 429, and the others are stored`, async () => {
-            const [send, same] = [sender(route), body()];
+            const [send, bodies] = [sender(route), times(100, body)];
             const release = await stall();
-            const sent = times(100, () => send(same));
+            const sent = bodies.map((one) => send(one));
             await Promise.race(sent).finally(release);
-            const statuses = new Set((await Promise.all(sent)).map(({ status }) => (status < 300 ? 'stored' : status)));
-            assert.deepEqual(statuses, new Set(['stored', 429]));
+            const outcomeOf = ({ status, json }) => (json.success || json[0]?.status === 'queued' ? 'stored' : status);
+            assert.deepEqual(new Set((await Promise.all(sent)).map(outcomeOf)), new Set(['stored', 429]));
         });
     }
 
