@@ -66,6 +66,7 @@ void text_decode(struct text_decoder *decoder, struct buf *text, size_t from, bo
     if (decoder->encoding == TEXT_UTF8 || (decoder->held_count == 0 && text->n <= from))
         return;
     struct buf raw = {0};
+    /* Unlike buf_reserve(), this never leaves raw.p NULL. */
     buf_grow(&raw, sizeof decoder->held + text->n - from);
     buf_put(&raw, decoder->held, decoder->held_count);
     if (text->n > from)
