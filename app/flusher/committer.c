@@ -8,6 +8,7 @@
 #include "pg/retry.h"
 #include "shm/board_hosts.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define LOCK_NOT_AVAILABLE "55P03" /* the lane's lock timeout */
@@ -29,40 +30,97 @@ PG_STATEMENT(ack_completed, "ack_completed",
              PG_UUID_ARRAY, PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_TEXT_ARRAY,
              PG_INT8_ARRAY);
 
-static struct fold_batch *committer_first(struct committer *c)
+enum ack_kind { ACKS_BY_OFFSET, ACKS_BY_HASH, ACKS_OF_JOBS };
+
+/* A batch of one kind, from its first ack to its last verdict. */
+struct flight {
+    TAILQ_ENTRY(flight) link;
+    struct committer *committer;
+    struct fold_batch *batch;
+    enum ack_kind kind;
+    bool follows; /* it must not start before all earlier ones have ended */
+    struct pg_job job;
+    struct loop_timer again;
+    bool started;    /* it is with the lane, or pauses before its next try */
+    bool sealed;     /* its rows are fixed: the statement was built from them */
+    bool unsettled;  /* an earlier try may have committed */
+    bool complained; /* its first failure was logged */
+    bool one_by_one; /* its rows are tried one at a time, from `row` on */
+    size_t row;
+    size_t answered; /* acks that have a verdict */
+    unsigned tries;  /* for pg_retry_ms() */
+};
+
+static void flight_build(struct pg_job *job, struct pg_params *params);
+static void flight_done(struct pg_job *job, const struct pg_outcome *outcome);
+static void flight_again(struct loop_timer *timer);
+
+static struct flight *flight_new(struct committer *c, enum ack_kind kind)
 {
-    return TAILQ_FIRST(&c->batches);
+    struct flight *f = mem_alloc(sizeof *f);
+    *f = (struct flight){.committer = c,
+                         .batch = fold_batch_new(),
+                         .kind = kind,
+                         .job = {.build = flight_build,
+                                 .done = flight_done,
+                                 .deadline_ms = loop_now_ms(c->loop) + c->patience_ms},
+                         .again.fire = flight_again};
+    TAILQ_INSERT_TAIL(&c->line, f, link);
+    return f;
+}
+
+/* A batch that has started alone takes acks until its rows are fixed, if they suit its statement.
+ */
+static bool flight_admits(const struct flight *f, const struct ack_record *record)
+{
+    return !f->started || (!f->sealed && f == TAILQ_FIRST(&f->committer->line) &&
+                           (record->queue_length == 0 || f->batch->leases));
 }
 
 void committer_add(struct committer *c, const struct ack_record *record, struct slice tail)
 {
-    struct fold_batch *b = TAILQ_LAST(&c->batches, fold_batch_list);
-    enum fold_kind kind = record->hashes_length == 0                 ? FOLD_BY_OFFSET
-                          : job_id_offset(&record->partition_id) < 0 ? FOLD_BY_HASH
-                                                                     : FOLD_JOBS;
-    while (b != NULL && b->kind != kind) /* it must not overtake an ack of its own lease */
-        b = fold_has_lease(b, record, tail) ? NULL : TAILQ_PREV(b, fold_batch_list, link);
-    /* The statement of a batch is chosen before its rows are fixed. */
-    bool sealed = b != NULL && b == committer_first(c) &&
-                  (c->sealed || (c->busy && record->queue_length > 0 && !b->leases));
+    enum ack_kind kind = record->hashes_length == 0                 ? ACKS_BY_OFFSET
+                         : job_id_offset(&record->partition_id) < 0 ? ACKS_BY_HASH
+                                                                    : ACKS_OF_JOBS;
+    struct flight *f = TAILQ_LAST(&c->line, flights);
+    while (f != NULL && f->kind != kind) /* it must not overtake an ack of its own lease */
+        f = fold_has_lease(f->batch, record, tail) ? NULL : TAILQ_PREV(f, flights, link);
+    if (f == NULL || !flight_admits(f, record) || !fold_add(f->batch, record, tail)) {
+        f = flight_new(c, kind);
+        if (!fold_add(f->batch, record, tail))
+            die("an empty batch took no record");
+    }
+    /* Only acks by offset lock nothing but their own cursors. */
+    const struct flight *before = TAILQ_PREV(f, flights, link);
+    if (before != NULL && !f->follows)
+        f->follows = kind != ACKS_BY_OFFSET || before->kind != ACKS_BY_OFFSET ||
+                     fold_has_lease(before->batch, record, tail);
     c->pending++;
     pacer_arrived(&c->pacer, 1);
     loop_task_queue(c->loop, &c->flush);
-    if (b != NULL && !sealed && fold_add(b, record, tail))
-        return;
-    b = fold_batch_new();
-    b->kind = kind;
-    b->deadline_ms = loop_now_ms(c->loop) + c->patience_ms;
-    TAILQ_INSERT_TAIL(&c->batches, b, link);
-    if (!fold_add(b, record, tail))
-        die("an empty batch took no record");
 }
 
-/* The rows of the statement that is being built: [*from, *end). */
-static void committer_range(struct committer *c, size_t *from, size_t *end)
+/* The first one that has not started, or NULL. */
+static struct flight *committer_waiting(const struct committer *c)
 {
-    *from = c->one_by_one ? c->row : 0;
-    *end = c->one_by_one ? c->row + 1 : committer_first(c)->count;
+    struct flight *f = TAILQ_FIRST(&c->line);
+    while (f != NULL && f->started)
+        f = TAILQ_NEXT(f, link);
+    return f;
+}
+
+bool committer_has_room(const struct committer *c)
+{
+    const struct flight *next = committer_waiting(c);
+    return c->started == 0 ||
+           (c->started == 1 && pacer_commits_slowly(&c->pacer) && (next == NULL || !next->follows));
+}
+
+/* The rows of its next statement: [*from, *end). */
+static void flight_range(const struct flight *f, size_t *from, size_t *end)
+{
+    *from = f->one_by_one ? f->row : 0;
+    *end = f->one_by_one ? f->row + 1 : f->batch->count;
 }
 
 static struct slice lease_text(const struct uuid *id, char text[UUID_TEXT_SIZE])
@@ -71,24 +129,23 @@ static struct slice lease_text(const struct uuid *id, char text[UUID_TEXT_SIZE])
     return (struct slice){text, UUID_TEXT_SIZE};
 }
 
-static void committer_build(struct pg_job *job, struct pg_params *params)
+static void flight_build(struct pg_job *job, struct pg_params *params)
 {
-    struct committer *c = TABLE_OWNER(job, struct committer, job);
-    const struct fold_batch *b = committer_first(c);
+    struct flight *f = TABLE_OWNER(job, struct flight, job);
     char text[UUID_TEXT_SIZE];
     size_t from, end;
     /* Until now records could still join; from here on a repeat must be of the same rows. */
-    c->sealed = true;
-    committer_range(c, &from, &end);
-    struct fold_row *const *rows = b->rows + from;
-    if (b->kind == FOLD_JOBS) {
+    f->sealed = true;
+    flight_range(f, &from, &end);
+    struct fold_row *const *rows = f->batch->rows + from;
+    if (f->kind == ACKS_OF_JOBS) {
         jobs_bind(rows, end - from, params);
         return;
     }
     PG_ARRAY(params, PG_UUID, end - from, &rows[i]->partition_id);
     PG_ARRAY(params, PG_TEXT, end - from, rows[i]->group);
     PG_ARRAY(params, PG_TEXT, end - from, lease_text(&rows[i]->lease_id, text));
-    if (b->kind == FOLD_BY_HASH) {
+    if (f->kind == ACKS_BY_HASH) {
         PG_ARRAY(params, PG_BYTEA, end - from, rows[i]->hashes);
         PG_ARRAY(params, PG_TEXT, end - from, rows[i]->scope);
         PG_ARRAY_IF(params, PG_INT8, end - from, rows[i]->message_count > 0, rows[i]->batch_end);
@@ -106,78 +163,86 @@ static void committer_build(struct pg_job *job, struct pg_params *params)
     }
 }
 
-static void committer_answer(const struct fold_waiter *w, enum ack_verdict verdict, void *owner)
+static void flight_answer(const struct fold_waiter *w, enum ack_verdict verdict, void *owner)
 {
-    struct committer *c = owner;
-    c->pending--;
-    c->answered++;
+    struct flight *f = owner;
+    f->committer->pending--;
+    f->answered++;
     struct verdict_record record = {.ticket = w->ticket,
                                     .worker_generation = w->worker_generation,
                                     .verdict = (uint16_t)verdict,
                                     .queue = w->row->queue};
-    verdict_send(c->verdicts, w->worker_slot, record, w->row->grant);
+    verdict_send(f->committer->verdicts, w->worker_slot, record, w->row->grant);
 }
 
-static void committer_submit(struct committer *c)
+static void flight_submit(struct flight *f)
 {
-    const struct fold_batch *b = committer_first(c);
-    c->job.statement = b->kind == FOLD_JOBS      ? &jobs_statement
-                       : b->kind == FOLD_BY_HASH ? &ack_completed
-                       : b->leases               ? &ack_lease
+    f->job.statement = f->kind == ACKS_OF_JOBS   ? &jobs_statement
+                       : f->kind == ACKS_BY_HASH ? &ack_completed
+                       : f->batch->leases        ? &ack_lease
                                                  : &ack_multi;
-    c->job.deadline_ms = committer_first(c)->deadline_ms;
-    pg_lane_submit(c->lane, &c->job);
+    pg_lane_submit(f->committer->lane, &f->job);
 }
 
-static void committer_again(struct loop_timer *timer)
+static void flight_again(struct loop_timer *timer)
 {
-    committer_submit(TABLE_OWNER(timer, struct committer, again));
+    flight_submit(TABLE_OWNER(timer, struct flight, again));
+}
+
+static void flight_free(struct flight *f)
+{
+    struct flight *next = TAILQ_NEXT(f, link);
+    if (next != NULL) /* its leases were compared only with those of `f` */
+        next->follows = true;
+    f->committer->started -= f->started;
+    TAILQ_REMOVE(&f->committer->line, f, link);
+    loop_timer_cancel(f->committer->loop, &f->again);
+    fold_batch_free(f->batch);
+    free(f);
 }
 
 /* Waiting for the clients of a finished batch helps only if their acks can join the next one. */
-static void committer_gather(struct committer *c, enum fold_kind finished)
+static void committer_gather(struct committer *c, enum ack_kind finished, size_t answered)
 {
-    const struct fold_batch *next = committer_first(c);
+    const struct flight *next = committer_waiting(c);
     bool can_join = next == NULL || (next->kind == finished && TAILQ_NEXT(next, link) == NULL);
-    if (can_join && pacer_gather(&c->pacer, c->answered))
+    if (can_join && pacer_gather(&c->pacer, answered))
         slot_count(&c->counters->gather_waits, 1);
 }
 
-/* The first batch is answered whole. */
-static void committer_finish(struct committer *c)
+/* Its batch is answered whole. */
+static void flight_finish(struct flight *f)
 {
-    struct fold_batch *b = committer_first(c);
-    enum fold_kind kind = b->kind;
-    TAILQ_REMOVE(&c->batches, b, link);
-    fold_batch_free(b);
-    c->busy = c->sealed = c->unsettled = c->one_by_one = c->complained = false;
-    c->tries = 0;
+    struct committer *c = f->committer;
+    enum ack_kind kind = f->kind;
+    size_t answered = f->answered;
+    flight_free(f);
     if (c->closing)
         return;
     c->idle(c->owner); /* first: the acks that it reads now are not from returning clients */
-    committer_gather(c, kind);
+    committer_gather(c, kind, answered);
     pacer_ended(&c->pacer);
 }
 
 /* In one-by-one mode: on to the next row without an answer. Otherwise, or with none left: done. */
-static void committer_next(struct committer *c)
+static void flight_next(struct flight *f)
 {
-    if (c->one_by_one) {
-        c->row = fold_unanswered(committer_first(c), c->row);
-        if (c->row < committer_first(c)->count) {
-            committer_submit(c);
+    if (f->one_by_one) {
+        f->row = fold_unanswered(f->batch, f->row);
+        if (f->row < f->batch->count) {
+            flight_submit(f);
             return;
         }
     }
-    committer_finish(c);
+    flight_finish(f);
 }
 
-static void committer_answer_range(struct committer *c, enum ack_verdict verdict)
+static void flight_answer_range(struct flight *f, enum ack_verdict verdict)
 {
     size_t from, end;
-    committer_range(c, &from, &end);
+    flight_range(f, &from, &end);
     for (size_t i = from; i < end; i++)
-        (void)fold_answer_row(committer_first(c), i, verdict, committer_answer, c);
+        (void)fold_answer_row(f->batch, i, verdict, flight_answer, f);
 }
 
 /* The row's grant is valid until `grant` is used again. */
@@ -205,116 +270,121 @@ static enum ack_verdict hash_verdict(struct shm *shm, const PGresult *r, int i,
     return ACK_COMMITTED;
 }
 
-static void committer_committed(struct committer *c, const PGresult *r)
+static void flight_committed(struct flight *f, const PGresult *r)
 {
-    struct fold_batch *b = committer_first(c);
+    struct committer *c = f->committer;
+    struct fold_batch *b = f->batch;
     size_t from, end;
-    committer_range(c, &from, &end);
+    flight_range(f, &from, &end);
     struct buf grant = {0};
     for (int i = 0; i < PQntuples(r); i++) {
         int32_t ordinal = pg_get_int4(r, i, 0);
         if (ordinal < 1 || (size_t)ordinal > end - from)
             continue;
         size_t index = from + (size_t)ordinal - 1;
-        enum ack_verdict verdict = b->kind == FOLD_BY_OFFSET
+        enum ack_verdict verdict = f->kind == ACKS_BY_OFFSET
                                        ? positional_verdict(r, i, b->rows[index], &grant)
                                        : hash_verdict(c->shm, r, i, b->rows[index]);
-        (void)fold_answer_row(b, index, verdict, committer_answer, c);
+        (void)fold_answer_row(b, index, verdict, flight_answer, f);
     }
     buf_free(&grant);
     /* A row that the statement says nothing about: its worker asks for itself. */
-    committer_answer_range(c, c->unsettled ? ACK_UNKNOWN : ACK_REJECTED);
+    flight_answer_range(f, f->unsettled ? ACK_UNKNOWN : ACK_REJECTED);
     uint64_t advanced = (uint64_t)PQntuples(r);
     c->commits++;
     c->rows += advanced;
     slot_count(&c->counters->flusher_commits, 1);
     slot_count(&c->counters->flusher_rows, advanced);
-    committer_next(c);
+    flight_next(f);
 }
 
 /* Once a batch: an outage is not to fill the log. */
-static void committer_complain(struct committer *c, const struct pg_outcome *outcome)
+static void flight_complain(struct flight *f, const struct pg_outcome *outcome)
 {
-    if (!c->complained)
-        logger_warn("ack-fusion", "flush of %zu rows: %s%s%s", committer_first(c)->count,
-                    outcome->sqlstate, *outcome->sqlstate ? " " : "", outcome->text);
-    c->complained = true;
+    if (!f->complained)
+        logger_warn("ack-fusion", "flush of %zu rows: %s%s%s", f->batch->count, outcome->sqlstate,
+                    *outcome->sqlstate ? " " : "", outcome->text);
+    f->complained = true;
 }
 
-static bool committer_try_again(struct committer *c, const struct pg_outcome *outcome)
+static bool flight_try_again(struct flight *f, const struct pg_outcome *outcome)
 {
-    uint64_t at = loop_now_ms(c->loop) + pg_retry_ms(&c->tries);
-    if (c->closing || !pg_outcome_may_pass(outcome) || at >= committer_first(c)->deadline_ms)
+    struct committer *c = f->committer;
+    uint64_t at = loop_now_ms(c->loop) + pg_retry_ms(&f->tries);
+    if (c->closing || !pg_outcome_may_pass(outcome) || at >= f->job.deadline_ms)
         return false;
-    loop_timer_set(c->loop, &c->again, at);
+    loop_timer_set(c->loop, &f->again, at);
     return true;
 }
 
-static void committer_done(struct pg_job *job, const struct pg_outcome *outcome)
+static void flight_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
-    struct committer *c = TABLE_OWNER(job, struct committer, job);
+    struct flight *f = TABLE_OWNER(job, struct flight, job);
+    struct committer *c = f->committer;
     if (outcome->status == PG_DONE) {
-        committer_committed(c, outcome->result);
+        flight_committed(f, outcome->result);
         return;
     }
-    c->unsettled |= outcome->status == PG_UNKNOWN;
+    f->unsettled |= outcome->status == PG_UNKNOWN;
     if (strcmp(outcome->sqlstate, LOCK_NOT_AVAILABLE) == 0) {
         /* Somebody holds one of these rows for long. The others must not wait with it: each worker
          * asks for its own. */
-        committer_answer_range(c, c->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED);
-        committer_next(c);
+        flight_answer_range(f, f->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED);
+        flight_next(f);
         return;
     }
     slot_count(&c->counters->flusher_errors, 1);
-    committer_complain(c, outcome);
-    if (committer_try_again(c, outcome))
+    flight_complain(f, outcome);
+    if (flight_try_again(f, outcome))
         return;
-    if (outcome->status == PG_REFUSED && !c->one_by_one && committer_first(c)->count > 1 &&
-        !c->closing && loop_now_ms(c->loop) < committer_first(c)->deadline_ms) {
+    if (outcome->status == PG_REFUSED && !f->one_by_one && f->batch->count > 1 && !c->closing &&
+        loop_now_ms(c->loop) < f->job.deadline_ms) {
         /* One bad row must not fail its neighbours. */
-        c->one_by_one = true;
-        c->row = 0;
-        committer_submit(c);
+        f->one_by_one = true;
+        f->row = 0;
+        flight_submit(f);
         return;
     }
     /* What may have committed, or may do so yet, is for the worker to ask: it has time left. */
-    enum ack_verdict verdict = c->unsettled ? ACK_UNKNOWN
+    enum ack_verdict verdict = f->unsettled ? ACK_UNKNOWN
                                : outcome->status == PG_NOT_SENT || pg_outcome_may_pass(outcome)
                                    ? ACK_NOT_TRIED
                                    : ACK_FLUSH_ERROR;
     if (outcome->status == PG_REFUSED)
-        committer_answer_range(c, verdict);
+        flight_answer_range(f, verdict);
     else
-        (void)fold_answer_rest(committer_first(c), verdict, committer_answer, c);
-    committer_next(c);
+        (void)fold_answer_rest(f->batch, verdict, flight_answer, f);
+    flight_next(f);
 }
 
 static void committer_flush(struct loop_task *task)
 {
     struct committer *c = TABLE_OWNER(task, struct committer, flush);
-    if (c->busy || committer_first(c) == NULL || !pacer_is_due(&c->pacer))
+    struct flight *f = committer_waiting(c);
+    if (f == NULL || !committer_has_room(c))
         return;
-    c->busy = true;
-    c->answered = 0;
+    if (c->started == 0 ? !pacer_is_due(&c->pacer) : !pacer_may_start(&c->pacer, c->lane))
+        return;
+    f->started = true;
+    c->started++;
     pacer_started(&c->pacer);
-    committer_submit(c);
+    flight_submit(f);
 }
 
 void committer_init(struct committer *c)
 {
     c->flush.run = committer_flush;
     pacer_init(&c->pacer, c->loop, &c->flush);
-    c->job = (struct pg_job){.build = committer_build, .done = committer_done};
-    c->again.fire = committer_again;
-    TAILQ_INIT(&c->batches);
+    c->pacer.consumes = true;
+    TAILQ_INIT(&c->line);
 }
 
 void committer_close(struct committer *c)
 {
-    loop_timer_cancel(c->loop, &c->again);
-    while (committer_first(c) != NULL) {
-        (void)fold_answer_rest(committer_first(c), c->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED,
-                               committer_answer, c);
-        committer_finish(c);
+    for (struct flight *f = TAILQ_FIRST(&c->line), *next; f != NULL; f = next) {
+        next = TAILQ_NEXT(f, link);
+        (void)fold_answer_rest(f->batch, f->unsettled ? ACK_UNKNOWN : ACK_NOT_TRIED, flight_answer,
+                               f);
+        flight_free(f);
     }
 }

@@ -34,13 +34,8 @@ struct fold_row {
     waiters; /* in order of arrival; empty once answered */
 };
 
-enum fold_kind { FOLD_BY_OFFSET, FOLD_BY_HASH, FOLD_JOBS };
-
 struct fold_batch {
-    TAILQ_ENTRY(fold_batch) link; /* the owner's, */
-    uint64_t deadline_ms;         /* this too */
     struct fold_row *rows[FOLD_ROWS_MAX];
-    enum fold_kind kind; /* the owner keeps the kinds apart */
     bool leases;    /* some ack is followed by a pop */
     size_t count;   /* rows */
     size_t waiting; /* waiters without an answer */

@@ -48,9 +48,9 @@ static void flusher_read_on(struct flusher *f)
         intake_resume(f->intake);
 }
 
-/* While a commit is on its way, acks gather in the FIFO: reading each as it comes
- * would only cost wake-ups. Not so behind one that may hang, because an ack's deadline starts
- * when it is read. */
+/* While no batch can start, acks gather in the FIFO: reading each as it comes would only cost
+ * wake-ups. Not so behind a commit that may hang, because an ack's deadline starts when it is
+ * read. */
 static bool flusher_take(const struct ack_record *record, struct slice tail, void *owner)
 {
     struct flusher *f = owner;
@@ -60,7 +60,7 @@ static bool flusher_take(const struct ack_record *record, struct slice tail, voi
         f->flooded = true;
         logger_warn("ack-fusion", "too many acks wait for PostgreSQL: reading no more for now");
     }
-    return !f->flooded && (!f->committer.busy || f->may_hang);
+    return !f->flooded && (committer_has_room(&f->committer) || f->may_hang);
 }
 
 static void flusher_stop_when_drained(void *owner)
@@ -83,7 +83,7 @@ static void flusher_heartbeat(struct loop_timer *timer)
     struct flusher *f = TABLE_OWNER(timer, struct flusher, heartbeat);
     uint64_t now = loop_now_ms(f->loop);
     slot_heartbeat(&f->slot);
-    f->may_hang = f->committer.busy;
+    f->may_hang = f->committer.started > 0;
     flusher_read_on(f);
     supply_tend(&f->slot);
     atomic_store_explicit(&f->slot.counters->database_reconnects, pg_lane_lost(f->committer.lane),

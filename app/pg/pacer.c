@@ -14,6 +14,7 @@ enum {
     /* Below this, a convoy takes about as long to come back as a commit would. */
     PACER_SLOW_COMMIT_US = 3000,
     PACER_EARLY_MS = 1, /* by then, a small statement has reached its commit */
+    PACER_EARLY_REQUESTS = 2 * PACER_GATHER_MIN,
 };
 
 /* In statements. A trial that always fails then costs under 1%. */
@@ -58,7 +59,7 @@ void pacer_init(struct pacer *f, struct loop *loop, struct loop_task *task)
     f->timer.fire = pacer_wake;
 }
 
-static bool pacer_commits_slowly(const struct pacer *f)
+bool pacer_commits_slowly(const struct pacer *f)
 {
     return f->commit_us > PACER_SLOW_COMMIT_US;
 }
@@ -66,7 +67,8 @@ static bool pacer_commits_slowly(const struct pacer *f)
 /* When a statement may start beside the last one. */
 static uint64_t pacer_overlap_at_ms(const struct pacer *f)
 {
-    bool early = pacer_commits_slowly(f) && f->usual < PACER_GATHER_MIN && f->overlap.left == 0;
+    bool gains = f->usual < PACER_GATHER_MIN || (f->consumes && f->arrived >= PACER_EARLY_REQUESTS);
+    bool early = gains && pacer_commits_slowly(f) && f->overlap.left == 0;
     return f->fired_at_ms + (early ? PACER_EARLY_MS : PACER_OVERLAP_MS);
 }
 
@@ -104,6 +106,8 @@ bool pacer_may_start(struct pacer *f, const struct pg_lane *lane)
 
 void pacer_started(struct pacer *f)
 {
+    f->arrived = 0;
+    f->before_us = f->fired_at_us;
     f->fired_at_us = clock_mono_us();
     f->fired_at_ms = loop_now_ms(f->loop);
     if (f->answered > 0) { /* the wait failed if it ran out before most clients were back */
@@ -123,9 +127,10 @@ void pacer_missed(struct pacer *f)
 
 void pacer_ended(struct pacer *f)
 {
-    /* An early start failed if it kept later requests from a connection for half a commit, or if
-       it missed what the statement beside it may have locked. */
-    bool starved = f->starved_at_us != 0 && clock_mono_us() >= f->starved_at_us + f->commit_us / 2;
+    /* An early start failed if it missed what the statement beside it may have locked. A small one
+       also failed if it kept later requests from a connection for half a commit. */
+    bool starved = f->usual < PACER_GATHER_MIN && f->starved_at_us != 0 &&
+                   clock_mono_us() >= f->starved_at_us + f->commit_us / 2;
     if (!trial_skips(&f->overlap) && f->in_flight > 1)
         trial_judge(&f->overlap, !starved && !f->missed);
     f->starved_at_us = 0;
@@ -162,6 +167,9 @@ bool pacer_gather(struct pacer *f, size_t requests)
     uint64_t now = clock_mono_us(), took_us = now - f->fired_at_us;
     if (f->alone && requests > 0)
         pacer_measure(f, took_us, requests);
+    else if (f->in_flight == 2 &&
+             requests > 0) /* early starts must not hide that commits got fast */
+        f->commit_us = at_most(f->commit_us, now - f->before_us);
     pacer_note_size(f, requests);
     bool shared = f->shared > 0;
     if (shared)
@@ -183,6 +191,7 @@ bool pacer_gather(struct pacer *f, size_t requests)
 
 void pacer_arrived(struct pacer *f, size_t requests)
 {
+    f->arrived += requests;
     if (f->expected == 0)
         return;
     f->expected -= at_most(requests, f->expected);

@@ -7,10 +7,14 @@
  *     disk, and the next can often share its fsync.
  *   - Larger statements, slow commits: it waits for the clients that were just answered. They would
  *     otherwise miss it, so that two convoys take turns and each waits for two commits.
+ *   - Larger claims or acks, slow commits, and nobody to wait for: it starts early too. The two
+ *     kinds take turns on the disk, so one of each alone would use only every second fsync. Pushes
+ *     may have the disk to themselves, and would then only delay each other.
  *   - Larger statements, several workers: it waits too. Each worker sees only a part of the load,
  *     and would commit that more often.
  *
- * Only some loads gain from the first two, so each is a trial that pauses when it fails. */
+ * Only some loads gain from an early start or from waiting for clients, so each is a trial that
+ * pauses when it fails. */
 #ifndef PG_PACER_H
 #define PG_PACER_H
 
@@ -28,8 +32,11 @@ struct pacer {
     struct loop *loop;
     struct loop_task *task; /* fires the next statement */
     struct loop_timer timer;
+    bool consumes; /* the owner sets it for claims and acks */
     unsigned in_flight;
     uint64_t fired_at_ms, fired_at_us;
+    uint64_t before_us; /* when the statement before the last one started */
+    size_t arrived;     /* requests since the last statement started */
     bool alone;         /* the last statement started while none was in flight */
     uint64_t commit_us; /* about the shortest recent statement; 0 without pacer_gather() */
     size_t usual;       /* the largest recent statement, in requests */
@@ -47,6 +54,9 @@ struct pacer {
 };
 
 void pacer_init(struct pacer *f, struct loop *loop, struct loop_task *task);
+
+/* Whether commits take so long that a statement may start early. */
+bool pacer_commits_slowly(const struct pacer *f);
 
 /* For a caller that has something to send. False: not now; the task is queued again when it may,
  * or the lane says when a connection is free. */

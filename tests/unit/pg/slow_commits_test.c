@@ -26,6 +26,8 @@ struct load {
     uint64_t think_us;    /* after this time */
     uint64_t interval_us; /* or else requests come at this pace */
     bool busy_disk;       /* somebody else always waits for an fsync */
+    bool consumes;        /* as in struct pacer */
+    bool turns_fast;      /* in the second half, an fsync takes a fifth of the time */
     bool one_lock;        /* a statement beside another gets nothing, and is repeated */
 };
 
@@ -40,7 +42,7 @@ static struct simulation {
     uint64_t now_us, fsync_ends_us;
     struct statement statements[CONNECTIONS];
     uint64_t returns_at_us[CLIENTS_MAX]; /* 0: the client waits for its answer */
-    size_t waiting, open, served, misses;
+    size_t waiting, open, served, misses, early_starts;
 } sim;
 
 uint64_t clock_mono_us(void)
@@ -95,6 +97,7 @@ static void start(const struct load *load)
         pacer_ended(&sim.pacer);
         return;
     }
+    sim.early_starts += sim.pacer.in_flight > 1 && sim.now_us > RUN_US / 2;
     sim.statements[sim.statements[0].requests > 0] =
         (struct statement){.requests = sim.waiting, .commits_at_us = sim.now_us + WORK_US};
     sim.waiting = 0;
@@ -111,8 +114,9 @@ static void run_disk(const struct load *load, bool paced)
         s->in_fsync = s->requests > 0 && s->commits_at_us <= sim.now_us;
         wanted |= s->in_fsync;
     }
+    bool is_fast = load->turns_fast && sim.now_us > RUN_US / 2;
     if (wanted)
-        sim.fsync_ends_us = sim.now_us + load->fsync_us;
+        sim.fsync_ends_us = sim.now_us + load->fsync_us / (is_fast ? 5 : 1);
 }
 
 /* The mean wait of a request, in microseconds. Unless `paced`, the pacer learns nothing about the
@@ -120,7 +124,7 @@ static void run_disk(const struct load *load, bool paced)
 static uint64_t mean_wait_us(const struct load *load, bool paced)
 {
     uint64_t waited_us = 0;
-    sim = (struct simulation){0};
+    sim = (struct simulation){.pacer.consumes = load->consumes};
     for (size_t i = 0; i < load->clients; i++)
         sim.returns_at_us[i] = 1 + 100 * i;
     for (sim.now_us = TICK_US; sim.now_us < RUN_US; sim.now_us += TICK_US) {
@@ -148,10 +152,12 @@ static uint64_t wait_percent(struct load load)
 
 static void convoys_merge_where_commits_are_slow(void **)
 {
-    for (size_t clients = 8; clients <= CLIENTS_MAX; clients *= 2)
-        assert_in_range(
-            wait_percent((struct load){.fsync_us = SLOW_US, .clients = clients, .think_us = 300}),
-            1, 70);
+    struct load load = {.fsync_us = SLOW_US, .think_us = 300};
+    for (int consumes = 0; consumes < 2; consumes++) {
+        load.consumes = consumes;
+        for (load.clients = 8; load.clients <= CLIENTS_MAX; load.clients *= 2)
+            assert_in_range(wait_percent(load), 1, 70);
+    }
 }
 
 static void a_light_load_does_not_wait_for_the_statement_before_it(void **)
@@ -159,6 +165,21 @@ static void a_light_load_does_not_wait_for_the_statement_before_it(void **)
     assert_in_range(
         wait_percent((struct load){.fsync_us = SLOW_US, .interval_us = 5000, .busy_disk = true}), 1,
         60);
+}
+
+static void many_consumers_do_not_wait_for_the_statement_before_them(void **)
+{
+    struct load load = {
+        .fsync_us = SLOW_US, .interval_us = 400, .busy_disk = true, .consumes = true};
+    assert_in_range(wait_percent(load), 1, 90);
+}
+
+static void early_starts_end_when_commits_get_fast(void **)
+{
+    struct load load = {
+        .fsync_us = SLOW_US, .interval_us = TICK_US, .consumes = true, .turns_fast = true};
+    mean_wait_us(&load, true);
+    assert_in_range(sim.early_starts, 0, 10);
 }
 
 static void an_early_start_that_takes_the_last_connection_is_given_up(void **)
@@ -195,6 +216,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(convoys_merge_where_commits_are_slow),
         cmocka_unit_test(a_light_load_does_not_wait_for_the_statement_before_it),
+        cmocka_unit_test(many_consumers_do_not_wait_for_the_statement_before_them),
+        cmocka_unit_test(early_starts_end_when_commits_get_fast),
         cmocka_unit_test(an_early_start_that_takes_the_last_connection_is_given_up),
         cmocka_unit_test(an_early_start_that_meets_a_lock_is_given_up),
         cmocka_unit_test(a_wait_for_clients_that_do_not_return_is_given_up),

@@ -31,6 +31,7 @@ void pop_line_init(struct pop_engine *engine, enum pop_line_id id,
     line->fire_task.run = fire;
     line->w = engine->w;
     pacer_init(&line->pacer, engine->w->loop, &line->fire_task);
+    line->pacer.consumes = true;
 }
 
 enum pop_line_id pop_line_for_step(enum pop_step step)
