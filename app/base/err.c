@@ -85,3 +85,13 @@ void *mem_realloc(void *old, size_t size)
         die("out of memory: %zu bytes", size);
     return p;
 }
+
+/* The capacities are the powers of two from 8, so the count tells when an array is full. */
+void *mem_grow(void *array, size_t count, size_t size)
+{
+    enum { FIRST_CAPACITY = 8 };
+    if (count == 0)
+        return mem_realloc(array, FIRST_CAPACITY * size);
+    bool is_full = count >= FIRST_CAPACITY && (count & (count - 1)) == 0;
+    return is_full ? mem_realloc(array, 2 * count * size) : array;
+}

@@ -30,5 +30,8 @@ bool err_prefix(struct err *err, const char *fmt, ...) PRINTF_LIKE(2, 3);
 [[gnu::malloc]] void *mem_alloc(size_t size);
 [[gnu::malloc]] void *mem_zalloc(size_t size);
 [[nodiscard]] void *mem_realloc(void *old, size_t size);
+/* Returns the array, perhaps moved, with room for an element after its `count`. It must be NULL or
+ * come from this function. */
+[[nodiscard]] void *mem_grow(void *array, size_t count, size_t size);
 
 #endif

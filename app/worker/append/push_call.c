@@ -105,15 +105,9 @@ static void on_gate_passed(struct push_gate *gate, enum push_gate_result result)
     struct push_call *push = m->push;
     if (gate->unspread)
         push_arrange(m);
-    const struct push_item *keyless =
-        push_items_keyless(push->w, push->r, push->items, push->count);
-    if (keyless != NULL) {
-        push->keyless = keyless->queue;
-        push_finish(m, PUSH_CALL_KEY_MISSING);
-        return;
-    }
-    if (push_items_oversized(push->w, push->items, push->count) != NULL) {
-        push_finish(m, PUSH_CALL_OVERSIZED);
+    if (push_items_keyless(push->w, push->r, push->items, push->count) != NULL ||
+        push_items_oversized(push->w, push->items, push->count) != NULL) {
+        push_finish(m, PUSH_CALL_UNFIT);
         return;
     }
     push->maintenance = result == GATE_MAINTENANCE;

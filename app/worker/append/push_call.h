@@ -30,9 +30,8 @@ enum push_outcome {
     PUSH_CALL_STORAGE_FULL,  /* nothing is stored */
     PUSH_CALL_SPOOL_OFF,     /* it needs the spool, but may not use it; nothing is stored */
     PUSH_CALL_DECLINED,      /* it `may_decline`, and the database is away; nothing is stored */
-    PUSH_CALL_KEY_MISSING, /* `keyless` is encrypted and this host has no key; nothing is stored */
-    PUSH_CALL_OVERSIZED,   /* by push_items_oversized(); nothing is stored */
-    PUSH_CALL_NO_QUEUE,    /* it is a task's, and its queue is missing; nothing is stored */
+    PUSH_CALL_UNFIT,    /* by push_items_keyless() or push_items_oversized(); nothing is stored */
+    PUSH_CALL_NO_QUEUE, /* it is a task's, and its queue is missing; nothing is stored */
     PUSH_CALL_DELAYS_FAILED, /* see `delays`; items for a queue with maxSize may be stored */
     PUSH_CALL_UNKNOWN,       /* the deadline passed, and some items may be stored */
 };
@@ -55,7 +54,6 @@ struct push_call {
     bool lacks_spool;      /* items have failed because they may not use the spool */
     const char *spool_bar; /* why they may not; NULL = they may */
     struct push_refusal refusal;
-    struct slice keyless; /* the stored name of a queue */
     struct {
         const struct pg_outcome *outcome; /* of their statement; valid until done() returns */
         bool unsettled;                   /* they may be stored */

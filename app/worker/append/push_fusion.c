@@ -43,84 +43,41 @@ static struct push_partition *push_partition_get(struct push_fusion *fusion, str
     return p;
 }
 
-static struct push_segment *push_segment_new(struct push_partition *p)
-{
-    struct push_segment *s = mem_zalloc(sizeof *s);
-    s->partition = p;
-    return s;
-}
-
 void push_segment_free(struct push_segment *s)
 {
     free(s->items);
-    free(s->index);
+    table_free(&s->ids);
     free(s);
 }
 
-/* The index finds a hash in a segment: open addressing over item numbers + 1. Small segments are
- * scanned instead. */
-enum { SEGMENT_SCAN = 8 };
-
-static size_t push_segment_slot(const struct push_segment *s, const struct txn_hash *hash)
+static uint64_t push_item_id_bits(const struct push_item *item)
 {
-    uint64_t h;
-    memcpy(&h, hash->bytes, sizeof h);
-    size_t at = (size_t)h & s->index_mask;
-    while (s->index[at] != 0 &&
-           memcmp(&s->items[s->index[at] - 1]->message.hash, hash, sizeof *hash) != 0)
-        at = (at + 1) & s->index_mask;
-    return at;
+    uint64_t bits;
+    memcpy(&bits, item->message.hash.bytes, sizeof bits);
+    return bits;
 }
 
-static bool push_segment_has(const struct push_segment *s, const struct txn_hash *hash)
+/* It may say yes by chance. The ids are entered only now, because most segments are never asked. */
+static bool push_segment_has(struct push_segment *s, const struct push_item *item)
 {
-    if (s->index != NULL)
-        return s->index[push_segment_slot(s, hash)] != 0;
-    for (size_t i = 0; i < s->count; i++)
-        if (memcmp(&s->items[i]->message.hash, hash, sizeof *hash) == 0)
-            return true;
-    return false;
-}
-
-static void push_segment_reindex(struct push_segment *s)
-{
-    size_t size = 4 * SEGMENT_SCAN;
-    while (size < 2 * s->cap)
-        size *= 2;
-    free(s->index);
-    s->index = mem_zalloc(size * sizeof *s->index);
-    s->index_mask = size - 1;
-    for (size_t i = 0; i < s->count; i++)
-        s->index[push_segment_slot(s, &s->items[i]->message.hash)] = (uint32_t)i + 1;
-}
-
-static void push_segment_append(struct push_segment *s, struct push_item **items, size_t count)
-{
-    if (s->count + count > s->cap) {
-        size_t cap = s->cap == 0 ? count : 2 * (s->count + count);
-        s->items = mem_realloc(s->items, cap * sizeof(struct push_item *));
-        s->cap = cap;
-        if (s->count + count > SEGMENT_SCAN)
-            push_segment_reindex(s);
+    while (s->ids.count < s->count) {
+        struct push_item *next = s->items[s->ids.count];
+        table_insert(&s->ids, &next->in_segment, push_item_id_bits(next));
     }
-    for (size_t i = 0; i < count; i++) {
-        if (s->index != NULL)
-            s->index[push_segment_slot(s, &items[i]->message.hash)] = (uint32_t)s->count + 1;
-        s->items[s->count++] = items[i];
-    }
+    return table_find(&s->ids, push_item_id_bits(item), NULL) != NULL;
 }
 
 /* Whether the group may join the segment. An id that another request has already put there may
  * not: whether it is a duplicate depends on the queue's window, which only SQL knows, so it goes
  * into the next segment, which is probed after this one is committed. */
-static bool push_segment_admits(const struct push_segment *s, const struct push_group *group)
+static bool push_segment_admits(struct push_segment *s, const struct push_group *group)
 {
     if (s->closed || s->bytes >= SEGMENT_FUSE_BYTES ||
         s->limited != group->items[0]->request->limited ||
         group->items[0]->request->deadline_ms > s->deadline_ms + PATIENCE_SPREAD_MS)
         return false;
     for (size_t i = 0; i < group->count; i++)
-        if (push_segment_has(s, &group->items[i]->message.hash))
+        if (push_segment_has(s, group->items[i]))
             return false;
     return true;
 }
@@ -158,16 +115,21 @@ static void fusion_add_part(struct worker *w, const struct push_group *group)
 {
     struct push_fusion *fusion = w->push;
     struct push_partition *p = push_partition_get(fusion, group->queue, group->partition);
+    const struct push_call *request = group->items[0]->request;
     struct push_segment *s = TAILQ_LAST(&p->waiting, push_segments);
     if (s == NULL || !push_segment_admits(s, group)) {
-        s = push_segment_new(p);
-        s->limited = group->items[0]->request->limited;
-        s->since_ms = loop_now_ms(w->loop);
-        s->deadline_ms = group->items[0]->request->deadline_ms;
+        s = mem_alloc(sizeof *s);
+        *s = (struct push_segment){.partition = p,
+                                   .limited = request->limited,
+                                   .since_ms = loop_now_ms(w->loop),
+                                   .deadline_ms = request->deadline_ms};
         TAILQ_INSERT_TAIL(&p->waiting, s, link);
     }
-    push_segment_append(s, group->items, group->count);
-    if (group->items[0] == group->items[0]->request->items)
+    for (size_t i = 0; i < group->count; i++) {
+        s->items = mem_grow(s->items, s->count, sizeof *s->items);
+        s->items[s->count++] = group->items[i];
+    }
+    if (group->items[0] == request->items)
         pacer_arrived(&fusion->pacer, 1);
     s->bytes += group->bytes;
     fusion->waiting_bytes += group->bytes;
@@ -301,52 +263,42 @@ void push_fusion_start(struct worker *w)
     w->push = fusion;
 }
 
-typedef void segment_diverter(struct worker *w, const struct push_segment *s);
-
 /* Empties the segment. Returns the request of its last item, which may have ended. */
-static const struct push_call *divert_items(struct worker *w, struct push_segment *s,
-                                            segment_diverter *divert)
+static const struct push_call *divert_items(struct worker *w, struct push_segment *s, bool spools)
 {
     const struct push_call *last = s->items[s->count - 1]->request;
-    divert(w, s);
+    for (size_t i = 0; spools && i < s->count; i++)
+        push_spool_add(w, s->items[i]);
+    if (!spools)
+        push_items_settle(s->items, s->count, (struct push_verdict){.status = PUSH_PENDING});
     s->count = 0;
     return last;
 }
 
-/* A large request continues in the next segments. Those are diverted too, to keep its order. */
-static void divert_segment(struct worker *w, struct push_segment *s, segment_diverter *divert)
+/* Spools the items, or turns them back. A large request continues in the next segments. Those are
+ * diverted too, to keep its order. */
+static void divert_segment(struct worker *w, struct push_segment *s, bool spools)
 {
     struct push_segments *waiting = &s->partition->waiting;
-    const struct push_call *last = divert_items(w, s, divert);
+    const struct push_call *last = divert_items(w, s, spools);
     struct push_segment *next;
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): TAILQ_REMOVE unlinks through tqe_prev */
     while ((next = TAILQ_FIRST(waiting)) != NULL && next->items[0]->request == last) {
         TAILQ_REMOVE(waiting, next, link);
         w->push->waiting_bytes -= next->bytes;
-        last = divert_items(w, next, divert);
+        last = divert_items(w, next, spools);
         push_segment_free(next);
     }
 }
 
-static void segment_spool(struct worker *w, const struct push_segment *s)
-{
-    for (size_t i = 0; i < s->count; i++)
-        push_spool_add(w, s->items[i]);
-}
-
-static void segment_turn_back(struct worker *, const struct push_segment *s)
-{
-    push_items_settle(s->items, s->count, (struct push_verdict){.status = PUSH_PENDING});
-}
-
 void push_spool_segment(struct worker *w, struct push_segment *s)
 {
-    divert_segment(w, s, s->limited ? segment_turn_back : segment_spool);
+    divert_segment(w, s, !s->limited);
 }
 
 void push_segment_decline(struct worker *w, struct push_segment *s)
 {
-    divert_segment(w, s, segment_turn_back);
+    divert_segment(w, s, false);
     push_segment_landed(w, s);
     push_segment_free(s);
     loop_task_queue(w->loop, &w->push->fire_task); /* which wakes the workers that want the turn */

@@ -10,9 +10,8 @@ struct push_segment {
     TAILQ_ENTRY(push_segment) link;
     struct push_partition *partition;
     struct push_item **items; /* owned array; the items belong to their requests */
-    size_t count, cap;
-    uint32_t *index; /* see push_fusion.c; NULL while small */
-    size_t index_mask;
+    size_t count;
+    struct table ids;         /* of its items; valid until it is closed */
     size_t bytes;             /* of the frames, uncompressed */
     uint64_t since_ms;        /* when its first item came */
     uint64_t deadline_ms;     /* its first request's; see PATIENCE_SPREAD_MS */

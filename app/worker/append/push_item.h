@@ -64,6 +64,7 @@ struct push_item {
     bool logged;                     /* it, or its original, is in the log */
     int64_t offset;                  /* where that message is */
     struct push_stamp stamp;         /* of that message, with a condition; created_us 0 = unknown */
+    struct table_node in_segment;    /* for push_fusion.c */
     struct push_item *leader; /* the request's first item of the same id and partition, the holder
                                  of its key, or NULL */
     struct push_link *link;   /* NULL unless it copies a stored message */

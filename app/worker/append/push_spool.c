@@ -23,7 +23,7 @@ enum { IDLE_CLOSE_S = 1 }; /* a file is closed after so long without a write */
 struct spool_batch {
     struct buf records;
     struct push_item **items;
-    size_t count, cap;
+    size_t count;
 };
 
 struct push_spool {
@@ -134,10 +134,7 @@ static void push_spool_done(struct loop_io *io, uint32_t)
 
 static void batch_add(struct spool_batch *batch, struct push_item *item)
 {
-    if (batch->count == batch->cap) {
-        batch->cap = batch->cap == 0 ? 64 : 2 * batch->cap;
-        batch->items = mem_realloc(batch->items, batch->cap * sizeof *batch->items);
-    }
+    batch->items = mem_grow(batch->items, batch->count, sizeof *batch->items);
     batch->items[batch->count++] = item;
 }
 

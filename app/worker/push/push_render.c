@@ -190,14 +190,6 @@ void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
     request_answer(r, status, NULL, (struct slice){0}, &body);
 }
 
-/* False: all items fit. */
-static bool push_answer_oversized(const struct worker *w, struct request *r,
-                                  const struct push_item *items, size_t count)
-{
-    const struct push_item *item = push_items_oversized(w, items, count);
-    return item != NULL && size_guard_refuses(w, r, item->queue, &item->message);
-}
-
 void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only)
 {
     switch (outcome) {
@@ -228,11 +220,8 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
     case PUSH_CALL_STORAGE_FULL:
         storage_answer_full(push->r);
         break;
-    case PUSH_CALL_KEY_MISSING:
-        key_guard_answer(push->r, push->keyless);
-        break;
-    case PUSH_CALL_OVERSIZED:
-        (void)push_answer_oversized(push->w, push->r, push->items, push->count);
+    case PUSH_CALL_UNFIT:
+        (void)!push_items_refuse(push->w, push->r, push->items, push->count);
         break;
     case PUSH_CALL_NO_QUEUE:
         task_guard_answer(push->r);
@@ -249,8 +238,11 @@ void push_render(const struct push_call *push, enum push_outcome outcome, bool c
 bool push_items_refuse(const struct worker *w, struct request *r, const struct push_item *items,
                        size_t count)
 {
-    const struct push_item *keyless = push_items_keyless(w, r, items, count);
-    if (keyless != NULL)
-        key_guard_answer(r, keyless->queue);
-    return keyless != NULL || push_answer_oversized(w, r, items, count);
+    const struct push_item *item = push_items_keyless(w, r, items, count);
+    if (item != NULL) {
+        key_guard_answer(r, item->queue);
+        return true;
+    }
+    item = push_items_oversized(w, items, count);
+    return item != NULL && size_guard_refuses(w, r, item->queue, &item->message);
 }
