@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { assertNoCycle } from './lib/cycles.mjs';
 
-const ONE_WAY_FOLDERS = ['worker/append', 'worker/batch', 'worker/pop', 'worker/push', 'worker/sqs', 'worker/transaction'];
+const ONE_WAY_FOLDERS = ['worker/append', 'worker/batch', 'worker/items', 'worker/pop', 'worker/push', 'worker/sqs', 'worker/transaction'];
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const build = resolve(checkout, process.env.QUEEN_BUILD_DIR ?? 'build');
@@ -75,7 +75,7 @@ for (const { folder, machine, header, prefix } of STATE_MACHINES) {
 const OF_HTTP = /^(request_(answer|refuse|body$|head$|header$|add_header)|json_write_|admission_(refuse|poll)$|key_guard_(refuses|answer)|storage_(refuses|failed|answer_full))/;
 const FOR_HTTP = /_(route|params|render)\.c$|\/pop_next\.c$/;
 
-for (const folder of ['worker/push', 'worker/pop', 'worker/ack']) {
+for (const folder of ['worker/items', 'worker/push', 'worker/pop', 'worker/ack']) {
   test(`only the routes of ${folder} read a request or write an answer`, () => {
     const sources = sourcesOf(folder);
     const uses = symbols(folder, sources, '--undefined-only').filter(([name]) => OF_HTTP.test(name));

@@ -52,3 +52,8 @@ test('other folders include exactly those headers of worker/append that its READ
   const reached = [...others, ...listed.map((header) => `worker/append/${header}`)].flatMap(included);
   assert.deepEqual([...new Set(reached)].sort(), listed.sort());
 });
+
+test('only the router includes the push route', () => {
+  const users = [...includeGraph()].filter(([, used]) => used.has('worker/push')).map(([folder]) => folder);
+  assert.deepEqual(users, ['worker']);
+});

@@ -1,4 +1,4 @@
-/* The push route. README.md lists its files. */
+/* The push route. It reads items with worker/items, and stores them with worker/append. */
 #ifndef WORKER_PUSH_H
 #define WORKER_PUSH_H
 

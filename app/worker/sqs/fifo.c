@@ -7,7 +7,7 @@
 #include "worker/admission/admission.h"
 #include "worker/append/push_limit.h"
 #include "worker/append/push_prepare.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_render.h"
 #include "worker/sqs/queue.h"
 #include "worker/sqs/sequence.h"
 #include "worker/wait/wake.h"

@@ -2,7 +2,7 @@
 #include "worker/sqs/send.h"
 
 #include "wire/json_write.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_render.h"
 #include "worker/sqs/digest.h"
 #include "worker/sqs/fifo.h"
 #include "worker/sqs/queue.h"
@@ -58,7 +58,7 @@ static void send_pushed(struct push_call *push, enum push_outcome outcome)
 {
     struct sqs_send *send = &TABLE_OWNER(push, struct send_call, push)->send;
     if (outcome != PUSH_CALL_SETTLED) {
-        push_render(push, outcome, true);
+        push_call_refuse(push, outcome);
         return;
     }
     for (size_t i = 0; i < send->count; i++) {

@@ -13,7 +13,7 @@
 #include "wire/json_write.h"
 #include "worker/ack/ack_params.h"
 #include "worker/core/observe.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_render.h"
 #include "worker/streams/stream_sinks.h"
 #include "worker/wait/wake.h"
 

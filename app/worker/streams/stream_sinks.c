@@ -3,7 +3,7 @@
 
 #include "pg/result.h"
 #include "wire/json_write.h"
-#include "worker/push/push_params.h"
+#include "worker/items/item_params.h"
 #include "worker/streams/streams.h"
 #include "worker/wait/wake.h"
 

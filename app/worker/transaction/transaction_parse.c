@@ -8,8 +8,8 @@
 #include "worker/core/payload.h"
 #include "worker/kv/kv_condition.h"
 #include "worker/kv/kv_grants.h"
-#include "worker/push/push_params.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_params.h"
+#include "worker/items/item_render.h"
 
 #include <stdarg.h>
 #include <stdio.h>

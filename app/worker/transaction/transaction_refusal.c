@@ -5,7 +5,7 @@
 #include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/core/observe.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_render.h"
 #include "worker/transaction/transaction_rollback.h"
 
 void transaction_answer_unknown(struct transaction *t)

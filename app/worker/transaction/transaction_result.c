@@ -10,8 +10,8 @@
 #include "worker/append/push_prepare.h"
 #include "worker/core/group_activity.h"
 #include "worker/kv/kv_audit.h"
-#include "worker/push/flow_params.h"
-#include "worker/push/push_render.h"
+#include "worker/items/flow_params.h"
+#include "worker/items/item_render.h"
 #include "worker/wait/wake.h"
 
 /* The results that no answer has used yet. */

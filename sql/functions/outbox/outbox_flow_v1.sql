@@ -1,4 +1,4 @@
--- outbox_flow_v1: checks the flow of a push from SQL. app/worker/push/flow_params.c has the same
+-- outbox_flow_v1: checks the flow of a push from SQL. app/worker/items/flow_params.c has the same
 -- rules.
 --
 -- Returns:    the flow without its null fields, and without `strict`, which has no effect

@@ -1,5 +1,5 @@
 -- outbox_options_v1: reads the options of queen.add, which are those of
--- app/worker/push/push_item_params.c.
+-- app/worker/items/item_params.c.
 --
 -- Returns:    the arguments of outbox_add_v1
 -- Raises:     SQLSTATE 22023, also for a foreign option, because drivers hide the server's warnings

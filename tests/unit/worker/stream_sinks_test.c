@@ -1,6 +1,6 @@
 /* What a committed stream cycle reports and tells the dedup index.
  * objects: worker/streams/stream_sinks worker/append/push_group */
-#include "worker/push/push_params.h"
+#include "worker/items/item_params.h"
 #include "worker/streams/stream_sinks.h"
 #include "worker/streams/streams.h"
 #include "worker/wait/wake.h"

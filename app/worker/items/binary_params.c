@@ -1,12 +1,12 @@
 /* Turns the messages of a binary body into items. */
-#include "worker/push/push_params.h"
+#include "worker/items/item_params.h"
 
 #include "wire/utf8.h"
 #include "worker/access/gate.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/running.h"
 #include "worker/core/payload.h"
-#include "worker/push/push_render.h"
+#include "worker/items/item_render.h"
 
 /* What an item holds besides its payload and producer. A few bytes can unpack to very many items.
  */

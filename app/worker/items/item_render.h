@@ -1,11 +1,11 @@
-/* The HTTP answers to a push, and those that transactions and stream cycles share with it. */
-#ifndef WORKER_PUSH_RENDER_H
-#define WORKER_PUSH_RENDER_H
+/* The parts of answers that all routes with items share. */
+#ifndef WORKER_ITEM_RENDER_H
+#define WORKER_ITEM_RENDER_H
 
 #include "worker/append/push_call.h"
 
-/* counts_only: the answer has no result for each item. */
-void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only);
+/* Answers a call that was not settled, or that `lacks_spool`. */
+void push_call_refuse(const struct push_call *push, enum push_outcome outcome);
 
 /* Appends the member `offset` to an item's result, if its message is in the log. With a condition,
  * `ts` and `partitionId` follow. */

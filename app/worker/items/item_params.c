@@ -1,13 +1,13 @@
 /* Reads one JSON item of a push, a transaction or a stream sink. */
-#include "worker/push/push_params.h"
+#include "worker/items/item_params.h"
 
 #include "log/partition_number.h"
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "worker/append/push_prepare.h"
 #include "worker/core/payload.h"
-#include "worker/push/flow_params.h"
-#include "worker/push/push_render.h"
+#include "worker/items/flow_params.h"
+#include "worker/items/item_render.h"
 
 void push_key_read(struct arena *arena, struct json_value key, struct json_value headers,
                    struct push_item *item)

@@ -1,5 +1,5 @@
 /* The checks of a flow. outbox_flow_v1 has the same rules for a push from SQL. */
-#include "worker/push/flow_params.h"
+#include "worker/items/flow_params.h"
 
 #include "fcgi/request_input.h"
 #include "wire/json_field.h"

@@ -1,5 +1,5 @@
-/* Writes the outcome of a push as an HTTP answer. */
-#include "worker/push/push_render.h"
+/* Writes where an item is stored, and why items were refused. */
+#include "worker/items/item_render.h"
 
 #include "fcgi/request_input.h"
 #include "wire/json_write.h"
@@ -9,9 +9,7 @@
 #include "worker/admission/admission.h"
 #include "worker/append/push_prepare.h"
 #include "worker/core/decline.h"
-#include "worker/core/observe.h"
 #include "worker/core/refusal.h"
-#include "worker/push/flow_params.h"
 
 void push_write_offset(struct buf *out, const struct push_item *item)
 {
@@ -26,70 +24,6 @@ void push_write_offset(struct buf *out, const struct push_item *item)
     json_write_time(out, original->stamp.created_us);
     BUF_PUT_LITERAL(out, ",\"partitionId\":");
     json_write_uuid(out, &original->stamp.partition_id);
-}
-
-static void push_write_item(struct buf *out, const struct push_call *push, size_t index)
-{
-    static const char *const words[] = {[PUSH_QUEUED] = "queued",
-                                        [PUSH_DUPLICATE] = "duplicate",
-                                        [PUSH_BUFFERED] = "buffered",
-                                        [PUSH_FAILED] = "failed"};
-    struct push_result result = push_call_result(push, index);
-    BUF_PUT_LITERAL(out, "{\"index\":");
-    buf_put_int(out, (int64_t)index);
-    BUF_PUT_LITERAL(out, ",\"message_id\":");
-    json_write_uuid(out, &result.message->id);
-    BUF_PUT_LITERAL(out, ",\"transaction_id\":");
-    json_write_string(out, result.message->transaction_id);
-    BUF_PUT_LITERAL(out, ",\"queueName\":");
-    json_write_string(out, scope_plain_name(push->items[index].queue));
-    BUF_PUT_LITERAL(out, ",\"status\":\"");
-    buf_put_slice(out, slice_of(words[result.status]));
-    buf_putc(out, '"');
-    push_write_offset(out, &push->items[index]);
-    flow_write_echo(out, &push->items[index]);
-    if (result.status == PUSH_FAILED) {
-        BUF_PUT_LITERAL(out, ",\"error\":");
-        json_write_string(out, slice_of(result.failure));
-    }
-    buf_putc(out, '}');
-}
-
-/* A buffered message is durable too, so it counts as queued. */
-static void push_write_counts(struct buf *out, size_t count, const size_t *tally)
-{
-    buf_printf(out, "{\"count\":%zu,\"queued\":%zu,\"duplicate\":%zu,\"error\":%zu}", count,
-               tally[PUSH_QUEUED] + tally[PUSH_BUFFERED], tally[PUSH_DUPLICATE],
-               tally[PUSH_FAILED]);
-}
-
-static void push_write_items(struct buf *out, const struct push_call *push)
-{
-    buf_reserve(out, push->count * 208);
-    buf_putc(out, '[');
-    for (size_t i = 0; i < push->count; i++) {
-        if (i > 0)
-            buf_putc(out, ',');
-        push_write_item(out, push, i);
-    }
-    buf_putc(out, ']');
-}
-
-static void push_answer_results(const struct push_call *push, bool counts_only)
-{
-    struct buf body = {0};
-    if (counts_only)
-        push_write_counts(&body, push->count, push->tally);
-    else
-        push_write_items(&body, push);
-    if (push->tally[PUSH_DUPLICATE] > 0)
-        flow_warn_duplicates(push->r, push->items, push->count);
-    bool failed = push->tally[PUSH_FAILED] > 0, only_keys_taken = push->failure[0] == '\0';
-    int status = push->maintenance && failed && !only_keys_taken ? 500 : 201;
-    if (failed)
-        observe_failure(push->r, status,
-                        slice_of(only_keys_taken ? PUSH_KEY_TAKEN : push->failure));
-    request_answer(push->r, status, NULL, (struct slice){0}, &body);
 }
 
 static void push_answer_unknown(struct request *r)
@@ -190,15 +124,10 @@ void push_refusal_answer(const struct push_refusal *refusal, struct request *r)
     request_answer(r, status, NULL, (struct slice){0}, &body);
 }
 
-void push_render(const struct push_call *push, enum push_outcome outcome, bool counts_only)
+void push_call_refuse(const struct push_call *push, enum push_outcome outcome)
 {
     switch (outcome) {
     case PUSH_CALL_SETTLED:
-        if (push->lacks_spool)
-            push_answer_spool_off(push);
-        else
-            push_answer_results(push, counts_only);
-        break;
     case PUSH_CALL_SPOOL_OFF:
         push_answer_spool_off(push);
         break;

@@ -1,7 +1,7 @@
 /* Reads items from the bodies of pushes, transactions and stream cycles. JSON and binary items
  * follow the same rules. A function returns 0, or the HTTP status of the refusal. */
-#ifndef WORKER_PUSH_PARAMS_H
-#define WORKER_PUSH_PARAMS_H
+#ifndef WORKER_ITEM_PARAMS_H
+#define WORKER_ITEM_PARAMS_H
 
 #include "wire/binary_body.h"
 #include "wire/json.h"

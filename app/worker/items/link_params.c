@@ -1,5 +1,5 @@
 /* Reads the source of a link. */
-#include "worker/push/push_params.h"
+#include "worker/items/item_params.h"
 
 #include "log/partition_number.h"
 #include "wire/json_field.h"
