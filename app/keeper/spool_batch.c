@@ -49,10 +49,7 @@ struct batch_segment *spool_batch_segment(struct spool_batch *b, const struct sp
     s->queue = arena_copy(&b->arena, r->queue);
     s->partition = arena_copy(&b->arena, r->partition);
     table_insert(&b->table, &s->node, hash);
-    if (b->count == b->cap) {
-        b->cap = b->cap == 0 ? 16 : 2 * b->cap;
-        b->segments = mem_realloc(b->segments, b->cap * sizeof(struct batch_segment *));
-    }
+    b->segments = mem_grow(b->segments, b->count, sizeof(struct batch_segment *));
     b->segments[b->count++] = s;
     return s;
 }
@@ -76,10 +73,7 @@ static bool segment_claim_id(struct spool_batch *b, const struct batch_segment *
 
 static void segment_add_item(struct batch_segment *s, struct batch_item item)
 {
-    if (s->count == s->cap) {
-        s->cap = s->cap == 0 ? 16 : 2 * s->cap;
-        s->items = mem_realloc(s->items, s->cap * sizeof *s->items);
-    }
+    s->items = mem_grow(s->items, s->count, sizeof *s->items);
     s->items[s->count++] = item;
 }
 

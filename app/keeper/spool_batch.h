@@ -18,7 +18,7 @@ struct batch_segment {
     struct table_node node;
     struct slice queue, partition; /* in the batch's arena */
     struct batch_item *items;      /* without those that were found to be duplicates */
-    size_t count, cap;
+    size_t count;
     int64_t byte_limit; /* as in struct store_segment */
     bool settled;
     bool refused; /* in this round, for a reason that may be PostgreSQL's own */
@@ -28,7 +28,7 @@ struct spool_batch {
     struct arena arena;
     struct table table; /* segments by names */
     struct batch_segment **segments;
-    size_t count, cap;
+    size_t count;
     struct store_segment *views; /* see spool_batch_view() */
     struct table ids;            /* every (partition, transaction id) of it */
     size_t records, bytes;

@@ -190,7 +190,7 @@ static int name_order(const void *a, const void *b)
 static void files_find_new(struct spool_files *s)
 {
     char(*names)[SPOOL_NAME_SIZE] = NULL;
-    size_t count = 0, cap = 0, added = 0;
+    size_t count = 0, added = 0;
     DIR *d = dir_open_changed(s->dir, &s->dir_read);
     if (d == NULL)
         return;
@@ -199,10 +199,7 @@ static void files_find_new(struct spool_files *s)
         if (n <= suffix || n >= SPOOL_NAME_SIZE ||
             strcmp(e->d_name + n - suffix, SPOOL_SUFFIX) != 0 || file_find(s, e->d_name) != NULL)
             continue;
-        if (count == cap) {
-            cap = cap == 0 ? 16 : 2 * cap;
-            names = mem_realloc(names, cap * sizeof *names);
-        }
+        names = mem_grow(names, count, sizeof *names);
         memcpy(names[count++], e->d_name, n + 1);
     }
     (void)closedir(d);

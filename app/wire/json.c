@@ -98,7 +98,7 @@ static bool json_scan_escape(struct json_scan *s)
         }
         return true;
     }
-    if (memchr("\"\\/bfnrt", *s->p, 8) == NULL)
+    if (*s->p == '\0' || strchr("\"\\/bfnrt", *s->p) == NULL)
         return json_expected(s, "one of \"\\/bfnrtu after a backslash");
     s->p++;
     return true;
