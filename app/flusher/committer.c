@@ -69,8 +69,7 @@ static struct flight *flight_new(struct committer *c, enum ack_kind kind)
     return f;
 }
 
-/* A batch that has started alone takes acks until its rows are fixed, if they suit its statement.
- */
+/* After its start, the oldest batch still takes acks that suit its statement, until it is built. */
 static bool flight_admits(const struct flight *f, const struct ack_record *record)
 {
     return !f->started || (!f->sealed && f == TAILQ_FIRST(&f->committer->line) &&
@@ -90,7 +89,7 @@ void committer_add(struct committer *c, const struct ack_record *record, struct 
         if (!fold_add(f->batch, record, tail))
             die("an empty batch took no record");
     }
-    /* Only acks by offset lock nothing but their own cursors. */
+    /* Only acks by offset may overlap: they wait for cursors in one order. */
     const struct flight *before = TAILQ_PREV(f, flights, link);
     if (before != NULL && !f->follows)
         f->follows = kind != ACKS_BY_OFFSET || before->kind != ACKS_BY_OFFSET ||
@@ -112,8 +111,10 @@ static struct flight *committer_waiting(const struct committer *c)
 bool committer_has_room(const struct committer *c)
 {
     const struct flight *next = committer_waiting(c);
-    return c->started == 0 ||
-           (c->started == 1 && pacer_commits_slowly(&c->pacer) && (next == NULL || !next->follows));
+    if (c->started != 1)
+        return c->started == 0;
+    return pacer_commits_slowly(&c->pacer) && pg_lane_has_idle(c->lane) &&
+           (next == NULL || !next->follows);
 }
 
 /* The rows of its next statement: [*from, *end). */
@@ -361,9 +362,7 @@ static void committer_flush(struct loop_task *task)
 {
     struct committer *c = TABLE_OWNER(task, struct committer, flush);
     struct flight *f = committer_waiting(c);
-    if (f == NULL || !committer_has_room(c))
-        return;
-    if (c->started == 0 ? !pacer_is_due(&c->pacer) : !pacer_may_start(&c->pacer, c->lane))
+    if (f == NULL || !committer_has_room(c) || !pacer_is_due(&c->pacer))
         return;
     f->started = true;
     c->started++;

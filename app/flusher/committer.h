@@ -24,7 +24,7 @@ struct committer {
     uint64_t commits, rows;           /* committed since the last summary */
     size_t pending;                   /* acks without a verdict */
     TAILQ_HEAD(flights, flight) line; /* the batches, oldest first */
-    unsigned started;                 /* so many of the first have started */
+    unsigned started;                 /* batches that have started; they are the oldest */
     struct loop_task flush;           /* at the end of a round: sends what has gathered */
     struct pacer pacer;
 };

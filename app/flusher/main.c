@@ -78,6 +78,15 @@ static void flusher_idle(void *owner)
     flusher_stop_when_drained(f);
 }
 
+static void flusher_connection_freed(void *owner)
+{
+    struct flusher *f = owner;
+    if (!committer_has_room(&f->committer))
+        return;
+    flusher_read_on(f);
+    loop_task_queue(f->loop, &f->committer.flush);
+}
+
 static void flusher_heartbeat(struct loop_timer *timer)
 {
     struct flusher *f = TABLE_OWNER(timer, struct flusher, heartbeat);
@@ -175,7 +184,9 @@ static bool flusher_start(struct flusher *f, struct err *err)
                                   .conninfo = s->database_url,
                                   .connections = (int)s->flusher_connections,
                                   .statement_timeout_ms = (uint64_t)s->statement_timeout_ms,
-                                  .lock_timeout_ms = LOCK_MS};
+                                  .lock_timeout_ms = LOCK_MS,
+                                  .idle = flusher_connection_freed,
+                                  .owner = f};
     f->committer.lane = pg_lane_new(f->loop, &lane);
     pg_lane_warm(f->committer.lane);
     committer_init(&f->committer);

@@ -75,8 +75,9 @@ static uint64_t pacer_overlap_at_ms(const struct pacer *f)
 void pacer_ask(struct pacer *f)
 {
     uint64_t soon = loop_now_ms(f->loop) + 1, next = pacer_overlap_at_ms(f);
-    if (f->in_flight > 0 && !loop_timer_armed(&f->timer))
-        loop_timer_set(f->loop, &f->timer, next > soon ? next : soon);
+    uint64_t at_ms = next > soon ? next : soon;
+    if (f->in_flight > 0 && (!loop_timer_armed(&f->timer) || at_ms < f->timer.at_ms))
+        loop_timer_set(f->loop, &f->timer, at_ms);
 }
 
 bool pacer_is_due(struct pacer *f)
@@ -167,8 +168,9 @@ bool pacer_gather(struct pacer *f, size_t requests)
     uint64_t now = clock_mono_us(), took_us = now - f->fired_at_us;
     if (f->alone && requests > 0)
         pacer_measure(f, took_us, requests);
-    else if (f->in_flight == 2 &&
-             requests > 0) /* early starts must not hide that commits got fast */
+    /* Of two statements, the one that has ended began no earlier than before_us. Without this
+       bound, steady early starts would hide that commits have become fast. */
+    if (f->in_flight == 2 && requests > 0)
         f->commit_us = at_most(f->commit_us, now - f->before_us);
     pacer_note_size(f, requests);
     bool shared = f->shared > 0;

@@ -7,9 +7,9 @@
  *     disk, and the next can often share its fsync.
  *   - Larger statements, slow commits: it waits for the clients that were just answered. They would
  *     otherwise miss it, so that two convoys take turns and each waits for two commits.
- *   - Larger claims or acks, slow commits, and nobody to wait for: it starts early too. The two
- *     kinds take turns on the disk, so one of each alone would use only every second fsync. Pushes
- *     may have the disk to themselves, and would then only delay each other.
+ *   - Larger claims or acks, slow commits, and nobody to wait for: it starts early too. With one
+ *     statement of each kind in flight, each kind would get only every second fsync. Pushes may
+ *     have the disk to themselves, and would then only delay each other.
  *   - Larger statements, several workers: it waits too. Each worker sees only a part of the load,
  *     and would commit that more often.
  *

@@ -57,7 +57,8 @@ static uint64_t push_item_id_bits(const struct push_item *item)
     return bits;
 }
 
-/* It may say yes by chance. The ids are entered only now, because most segments are never asked. */
+/* Compares 64 bits; a false match only starts a new segment. The ids are entered only now, because
+ * most segments are never asked. */
 static bool push_segment_has(struct push_segment *s, const struct push_item *item)
 {
     while (s->ids.count < s->count) {

@@ -42,6 +42,7 @@ static void other_worker(int up)
 static void test_dead_worker_harms_nobody(void **)
 {
     make_leases(1, 2);
+    (void)setenv("QUEEN_FLUSHER_CONNECTIONS", "1", 1); /* verdicts then keep their order */
     flusher_up();
     for (int round = 0; round < 3; round++) {
         make_leases(1, 1); /* only an ack that advances a cursor waits for its lock */

@@ -231,6 +231,7 @@ static inline int set_up(void **)
     (void)setenv("QUEEN_ACK_REGISTRY_MB", "1", 1);
     (void)setenv("QUEEN_WORKER_SLOTS", "4", 1);
     (void)unsetenv("QUEEN_ACK_VERDICT_TIMEOUT_MS");
+    (void)unsetenv("QUEEN_FLUSHER_CONNECTIONS");
     (void)unsetenv("QUEEN_STMT_TIMEOUT_MS");
     assert_true(settings_load(&settings, &err));
     assert_true(shm_attach(&settings, &shm, &err));

@@ -1,7 +1,7 @@
 /* While commits are slow, the flusher runs a second statement beside the first. */
 #include "flusher_fixture.h"
 
-enum { PARTITIONS = 20, LOCKED = 1, SLOW_TICKET = 100 };
+enum { PARTITIONS = 20, LOCKED = 1, SLOW_TICKET = 100, REPEAT_TICKET = 101 };
 
 /* Longer than the pacer lets a statement hold back the next. */
 static void pause_past_overlap(void)
@@ -51,41 +51,58 @@ static void other_leases_commit_beside_a_waiting_statement(void **)
     assert_int_equal(verdicts[2], ACK_COMMITTED);
 }
 
-/* Releases the statement of block_statement(2). Its ack must win against a later one. */
-static void assert_first_ack_wins(PGconn *lock, uint64_t later_ticket, size_t tickets)
+/* Starts a second statement, which waits at the partition 3. */
+static PGconn *block_second_statement(void)
+{
+    PGconn *lock = lock_partition(3);
+    uint64_t until = clock_mono_ms() + PATIENCE_MS;
+    worker_send(3, 3, 3);
+    while (!postgres_is(&pg, "select count(*) = 2 from pg_stat_activity"
+                             " where wait_event_type = 'Lock'"))
+        assert_true(clock_mono_ms() < until);
+    pause_past_overlap(); /* or its end could show that commits are fast */
+    return lock;
+}
+
+/* Repeats the ack of the partition 2, and waits until the flusher has read that. */
+static void send_repeat(void)
+{
+    uint64_t until = clock_mono_ms() + PATIENCE_MS, earlier = counters().flusher_requests;
+    worker_send(REPEAT_TICKET, 2, 2);
+    while (counters().flusher_requests == earlier) {
+        assert_true(clock_mono_ms() < until);
+        (void)usleep(1000);
+    }
+}
+
+/* Releases the statement of block_statement(2). Its ack must win against the repeat. */
+static void assert_first_ack_wins(PGconn *lock)
 {
     pause_past_overlap();
     PQfinish(lock);
-    worker_await(tickets);
+    worker_await(5);
     assert_int_equal(verdicts[2], ACK_COMMITTED);
-    assert_int_equal(verdicts[later_ticket], ACK_REJECTED);
+    assert_int_equal(verdicts[REPEAT_TICKET], ACK_REJECTED);
 }
 
 static void an_ack_does_not_overtake_its_own_lease(void **)
 {
     flusher_up_with_slow_commits();
     PGconn *lock = block_statement(2);
-    worker_send(12, 2, 2);
-    assert_first_ack_wins(lock, 12, 4);
+    PQfinish(block_second_statement()); /* now the second connection is ready */
+    worker_await(2);
+    send_repeat();
+    assert_first_ack_wins(lock);
 }
 
 static void nor_does_it_after_a_statement_between_them_has_ended(void **)
 {
     flusher_up_with_slow_commits();
-    PGconn *lock = block_statement(2), *between = lock_partition(3);
-    worker_send(3, 3, 3);
-    uint64_t until = clock_mono_ms() + PATIENCE_MS;
-    while (!postgres_is(&pg, "select count(*) = 2 from pg_stat_activity"
-                             " where wait_event_type = 'Lock'"))
-        assert_true(clock_mono_ms() < until);
-    worker_send(12, 2, 2);
-    while (counters().flusher_requests < 5) {
-        assert_true(clock_mono_ms() < until);
-        (void)usleep(1000);
-    }
+    PGconn *lock = block_statement(2), *between = block_second_statement();
+    send_repeat();
     PQfinish(between);
     worker_await(2);
-    assert_first_ack_wins(lock, 12, 5);
+    assert_first_ack_wins(lock);
 }
 
 int main(int argc, char **argv)
