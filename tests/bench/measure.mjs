@@ -166,6 +166,9 @@ export async function idle(instance, seconds) {
     return { cores: Object.values(cpu).reduce((a, b) => a + b), mib: memory.nginx + memory.worker };
 }
 
+/* By instance: the messages of its last run that may still be stored during the next. */
+const latePushes = new WeakMap();
+
 /* Runs the load generator with the options and returns its figures with the differences of processor
  * time, of what PostgreSQL did and of the product's counters over the whole run. A run with errors
  * is no measurement: it throws. second: another host on the same database. */
@@ -180,7 +183,9 @@ export async function measure(instance, options, second) {
     const db = (name) => after.db[name] - before.db[name];
     const count = (name) => hosts.reduce((sum, _, i) => sum + after.counters[i][name] - before.counters[i][name], 0);
     const { connections = 64, messages = 1, queues = 1, batch = 100 } = options;
-    compare('pushed', load.loadgen.pushed, db('stored'), connections * messages);
+    const underway = connections * messages + (latePushes.get(instance) ?? 0);
+    compare('pushed', load.loadgen.pushed, db('stored'), underway);
+    latePushes.set(instance, Math.min(connections * messages, load.loadgen.pushed + underway - db('stored')));
     compare('acknowledged', load.loadgen.acked, db('consumed'), (connections + queues) * (batch || 1000)); // 0 = autopilot
     return {
         load,
