@@ -1,4 +1,4 @@
-/* Starts the library, and chooses the gathered segments that go into the next flush. */
+/* Chooses the gathered segments that go into the next flush. */
 #include "worker/append/push_steps.h"
 
 #include "shm/turn.h"
@@ -137,11 +137,9 @@ void push_dispatch_lane_idle(void *owner)
         loop_task_queue(w->loop, &w->push->fire_task);
 }
 
-bool push_start(struct worker *w, struct err *err)
+void push_dispatch_start(struct worker *w)
 {
     push_fusion_start(w);
     w->push->fire_task.run = push_fire;
     w->push->turn_timer.fire = push_turn;
-    push_whole_start(w);
-    return push_spool_start(w, err);
 }

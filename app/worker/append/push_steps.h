@@ -77,6 +77,9 @@ enum { SEGMENT_FUSE_BYTES = 1024 * 1024 }; /* a segment this big takes no furthe
  * several segments, which are stored one after the other. */
 void push_fusion_add(struct worker *w, const struct push_group *group);
 
+/* Makes w->push. */
+void push_dispatch_start(struct worker *w);
+
 /* Sends the oldest ready segments now, if a statement may start. */
 void push_dispatch(struct worker *w);
 

@@ -54,7 +54,7 @@ describe('the manual and the READMEs', () => {
     it('name only SQL functions that exist', () => assertKnown(SQL_FUNCTION, (name) => functions.includes(name)));
 });
 
-for (const page of ['docs/architecture.md', 'app/README.md', ...['push', 'pop', 'ack'].map((folder) => `app/worker/${folder}/README.md`)]) {
+for (const page of ['docs/architecture.md', 'app/README.md', ...['items', 'append', 'pop', 'ack'].map((folder) => `app/worker/${folder}/README.md`)]) {
     it(`${page} names only folders that exist`, () => {
         assert.deepEqual((readPage(page).match(FOLDER) ?? []).filter((name) => !exists(name)), []);
     });
