@@ -8,7 +8,8 @@ import { checkout, run } from './instance.mjs';
 import { SOAK } from './soak.mjs';
 
 /* Oldest first. */
-export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3', '4f6fa2b3'];
+export const RELEASES = ['14fe627', 'f596b3d', '6ce9280', '3588317c', '535af11d', 'b02cbabf', '0d308695', '6036d3ea', '0395f1c3', '9f7c862c', 'ab1ad7e3', '4f6fa2b3',
+    '04748819'];
 
 function hasNewMigration() {
     const released = unchangedSince(checkout, RELEASES.at(-1));
@@ -76,8 +77,9 @@ export async function buildRelease(commit, optimisation = '') {
     const partial = fs.mkdtempSync(`${tree}.`);
     try {
         await extractRelease(commit, partial);
+        const [standard] = /-std=c\d+/.exec(fs.readFileSync(path.join(partial, 'Makefile'), 'utf8'));
         // No dependency files: the checkout's Makefile includes every one below build/.
-        await run('make', ['-C', partial, `-j${os.cpus().length}`, 'all', 'BUILD=build', `ALL_CFLAGS=-std=c17 -pthread ${optimisation}`],
+        await run('make', ['-C', partial, `-j${os.cpus().length}`, 'all', 'BUILD=build', `ALL_CFLAGS=${standard} -pthread ${optimisation}`],
             { env: { ...process.env, MAKEFLAGS: '' } });
         // Its test library imports npm packages. The link is relative, so the checkout can move.
         fs.symlinkSync('../../../tests/node_modules', path.join(partial, 'tests/node_modules'));
