@@ -16,9 +16,9 @@ export const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{6}Z$/;
 export const ZERO_UUID = '00000000-0000-0000-0000-000000000000';
 
 export const ERROR_LEASE = 'invalid or expired lease';
-/** An ack has one text for a settled message and for an unknown id. */
-export const ERROR_COMMITTED = 'transaction is unresolvable, already committed, or acknowledgment is stale';
-export const ERROR_UNRESOLVABLE = ERROR_COMMITTED;
+export const ERROR_COMMITTED = 'already committed: the cursor moved past this message before this ack';
+export const ERROR_UNRESOLVABLE =
+    'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers';
 
 export { sleep, until };
 

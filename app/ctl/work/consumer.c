@@ -295,8 +295,8 @@ void consumer_wake(struct consumer *consumer)
 /* An ack gets status 200 also while the database is away. Only the item's error tells. */
 static bool ack_error_is_final(const char *error)
 {
-    static const char *const starts[] = {"invalid or expired lease", "transaction is unresolvable",
-                                         "consumer not found"};
+    static const char *const starts[] = {"invalid or expired lease", "already committed",
+                                         "unresolvable", "consumer not found"};
     for (size_t i = 0; i < sizeof starts / sizeof *starts; i++)
         if (strncmp(error, starts[i], strlen(starts[i])) == 0)
             return true;

@@ -67,14 +67,12 @@ struct slice ack_status_word(enum ack_status status)
 
 struct slice ack_error_text(enum ack_error error)
 {
-    /* Queen MQ's consumer for Laravel compares this whole text. */
-    static const char stale[] =
-        "transaction is unresolvable, already committed, or acknowledgment is stale";
     static const char *const texts[] = {
         [ACK_NO_ERROR] = "",
         [ACK_INVALID_LEASE] = "invalid or expired lease",
-        [ACK_UNRESOLVABLE] = stale,
-        [ACK_STALE] = stale,
+        [ACK_UNRESOLVABLE] = ("unresolvable: transaction not in the ack window (hash purged or "
+                              "never pushed); if leased, the message redelivers"),
+        [ACK_STALE] = "already committed: the cursor moved past this message before this ack",
         [ACK_NO_CONSUMER] = "consumer not found",
         [ACK_DLQ_REJECTED] = "dlq rejected",
         [ACK_FLUSH_FAILED] = "ack flush failed; lease will expire and redeliver",

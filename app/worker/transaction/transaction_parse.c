@@ -215,9 +215,7 @@ static bool parse_ack(struct txn_parse *p, struct json_value op, size_t index)
     entry->ack = ack;
     name_lease(p, lease);
     if (!partition_id_read(partition, &key.partition_id)) {
-        hopeless(p, req->entry_count++,
-                 SLICE_LITERAL("unresolvable: transaction not in the ack window (hash purged or "
-                               "never pushed); if leased, the message redelivers"));
+        hopeless(p, req->entry_count++, ack_error_text(ACK_UNRESOLVABLE));
         return true;
     }
     ack_result_read(p->w, result, job_id_offset(&key.partition_id) >= 0, p->arena, ack);

@@ -1,8 +1,8 @@
-// queenctl work repeats an ack that the broker has not finished by its deadline.
+// queenctl work repeats an ack that the broker has not finished by its deadline, and no ack that it has refused.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { jobQueue } from '../../lib/jobs.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { ERROR_COMMITTED, ERROR_UNRESOLVABLE, useQueen } from '../../lib/queen.mjs';
 import { answer, routeOf, startRelay } from '../docs/relay.mjs';
 import { startHandler, startWorker } from './worker.mjs';
 
@@ -22,4 +22,18 @@ describe('queenctl work with an unfinished ack', () => {
         assert.deepEqual([errors, handler.calls.length], [[], 1]);
         assert.equal((await c.queen.get(`/api/v1/resources/queues/${queue}/why`)).json.pending, 0);
     });
+
+    for (const error of [ERROR_COMMITTED, ERROR_UNRESOLVABLE]) {
+        it(`does not send it again after "${error.split(':')[0]}"`, async (t) => {
+            let acks = 0;
+            const queue = await jobQueue(c.queen, ['a']), handler = await startHandler(t);
+            const url = await startRelay(t, c.instance.url, (request, response) => {
+                if (routeOf(request) !== 'ack' || ++acks > 1) return false;
+                answer(200, { results: [{ success: false, error }], next: null })(response);
+                return true;
+            });
+            const [report] = await startWorker(t, c, queue, ['--post', handler.url, '--url', url]).done(1);
+            assert.deepEqual([report.ackError, acks], [error, 1]);
+        });
+    }
 });

@@ -8,7 +8,7 @@ import { deleteSegments } from '../../lib/internals/segments.mjs';
 import { hasQueueRow } from '../../lib/internals/stored_queue.mjs';
 import { forgetSwitch, storeSwitch } from '../../lib/internals/switches.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
-import { ERROR_LEASE, TIME, UUID_V7, unique, useQueen } from '../../lib/queen.mjs';
+import { ERROR_LEASE, ERROR_UNRESOLVABLE, TIME, UUID_V7, unique, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
 
 const base64 = (text) => Buffer.from(text).toString('base64');
@@ -260,8 +260,8 @@ describe('transaction', () => {
             const queue = unique();
             await c.queen.push(queue, ['a', 'b', 'c']);
             const b = await c.queen.take(queue, ['a', 'b'], { batch: 2 });
-            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId }, { leaseId: b.leaseId })] }, 'rejected_ack', /unresolvable/);
-            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId })] }, 'rejected_ack', /unresolvable/);
+            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId }, { leaseId: b.leaseId })] }, 'rejected_ack', ERROR_UNRESOLVABLE);
+            await refused({ operations: [ackOp({ transactionId: 'c', partitionId: b.partitionId })] }, 'rejected_ack', ERROR_UNRESOLVABLE);
             await b.complete();
         });
 

@@ -1,5 +1,4 @@
 // The intended differences from the latest release. README.md says how to add one.
-import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
 
 /**
  * @typedef {object} Entry
@@ -145,19 +144,6 @@ export const ADMITTED = [
         changelog: 'is in the namespace of that name',
         example: [{ do: 'push', items: [{ queue: 'q', id: 'a' }] }, { do: 'configure', queue: 'q', options: {} }],
         patches: [['log_queue_create_v1', /position\('\.' in n\.name\) = 0/, 'false']],
-    },
-    {
-        changelog: "An ack's errors `already committed",
-        example: [
-            { do: 'push', items: [{ queue: 'q', id: 'a' }, { queue: 'q', id: 'b' }, { queue: 'q', id: 'c' }] },
-            { do: 'pop', queue: 'q' },
-            { do: 'ack', acks: [{ queue: 'q', id: 'b' }] },
-            { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'failed' }] },
-        ],
-        rewords: {
-            'already committed: the cursor moved past this message before this ack': ERROR_COMMITTED,
-            'unresolvable: transaction not in the ack window (hash purged or never pushed); if leased, the message redelivers': ERROR_UNRESOLVABLE,
-        },
     },
     {
         changelog: 'Remove `enforce`',

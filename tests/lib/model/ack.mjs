@@ -1,6 +1,6 @@
 // The model of an ack on one cursor: which lease it needs, what it changes and what it answers.
 import { isDeepStrictEqual } from 'node:util';
-import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from './ack_errors.mjs';
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { HOUR } from './options.mjs';
 import { means, resolve } from './resolve.mjs';
 

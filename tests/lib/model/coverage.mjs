@@ -78,7 +78,7 @@ const JOB_CASES = {
     'job delivered': ['again', 'as a replay', 'cut by a limit', 'after it was given back'],
     'retry delivered': ['again', 'as a replay', 'in the order of replays'],
     'stepped aside': ['nacked', 'unnamed', 'after failures in order'],
-    'job ack': ['success', 'success dlq', 'success noop', 'invalid or expired lease', 'transaction is unresolvable, already committed, or acknowledgment is stale', 'repeated nack', 'nack of a waiting job'],
+    'job ack': ['success', 'success dlq', 'success noop', 'invalid or expired lease', 'already committed', 'repeated nack', 'nack of a waiting job'],
     'transaction with acks': ['committed', 'rejected'],
     'transaction without acks': ['committed', 'rejected'],
     'retries used up': ['dead', 'dropped'],

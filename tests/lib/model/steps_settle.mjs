@@ -1,6 +1,5 @@
 // The steps of consumers that hold a batch, or believe that they do. Each asks the model before it sends anything.
 import * as ackModel from './ack.mjs';
-import { asSent } from './ack_errors.mjs';
 import { HOUR } from './options.mjs';
 import { popPartition, pushItem, pushText, someMessages } from './steps_deliver.mjs';
 import * as transactionModel from './transaction.mjs';
@@ -95,12 +94,12 @@ export function sendAcks(t, acks) {
     const items = acks.flatMap((one) => ackItems(t, one));
     return t.sendRepeatable(async () => {
         for (const { host } of acks.filter((one) => one.lease && isHeld(one))) t.model.saw(`ack: on ${host === t.walk.host ? 'the same' : 'another'} host`);
-        const expected = t.predict(() => acks.flatMap(({ cursor, lease, marks }) => ackModel.ack(cursor, lease, marks)));
+        const expected = t.predict(() => acks.flatMap(({ cursor, lease, marks }) => ackModel.ack(cursor, lease, marks))).map(resultText);
         const results = items.length === 1
             ? await t.call('POST', '/ack', { consumerGroup, ...items[0] })
             : await t.call('POST', '/ack/batch', { consumerGroup, acknowledgments: items });
-        t.expect(acks.map(ackText).join(', '), results.map(resultText), expected.map(asSent).map(resultText));
-        for (const text of expected.map(resultText)) t.model.saw(`ack: ${text}`);
+        t.expect(acks.map(ackText).join(', '), results.map(resultText), expected);
+        for (const text of expected) t.model.saw(`ack: ${text}`);
     });
 }
 

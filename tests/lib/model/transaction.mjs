@@ -1,5 +1,5 @@
 // The model of a transaction: a consumer that has lost its lease, or repeats a step, commits nothing.
-import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from './ack_errors.mjs';
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { ack, Unspecified } from './ack.mjs';
 import { means } from './resolve.mjs';
 

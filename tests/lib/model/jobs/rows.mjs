@@ -1,5 +1,5 @@
 // The model of the messages that one group has open outside a batch: jobs, retries and replays.
-import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../ack_errors.mjs';
+import { ERROR_COMMITTED, ERROR_LEASE, ERROR_UNRESOLVABLE } from '../../queen.mjs';
 import { Unspecified } from '../ack.mjs';
 import { HOUR } from '../options.mjs';
 import { MOST_REPRIEVES } from '../suspects.mjs';

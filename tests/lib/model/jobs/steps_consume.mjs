@@ -1,5 +1,4 @@
 // The steps of producers and consumers. Each takes a Tenant, and returns false if it had nothing to do.
-import { asSent } from '../ack_errors.mjs';
 import { sleep, until } from '../../wait.mjs';
 import { Unspecified } from '../ack.mjs';
 import { FALLBACK_POLL_MS, HOUR } from '../options.mjs';
@@ -127,7 +126,7 @@ async function expectAcks(t, delivery, marks) {
     const calls = cursor instanceof JobCursor && t.random.chance(0.5) ? marks.map((mark) => [mark]) : [marks];
     const answers = await Promise.all(calls.map((some, i) => sendAcks(t, delivery, some, (t.walk.host + i) % t.walk.hosts.length)));
     const results = answers.flatMap(({ json }) => json).map(resultText);
-    t.expect(`ack ${ackText(delivery, marks)}`, results, expected.map((result, i) => (result ? resultText(asSent(result)) : results[i])));
+    t.expect(`ack ${ackText(delivery, marks)}`, results, expected.map((result, i) => (result ? resultText(result) : results[i])));
     if (cursor instanceof JobCursor) for (const text of results) t.model.saw(`job ack: ${text}`);
 }
 
