@@ -2,7 +2,7 @@
 #ifndef BASE_VERSION_H
 #define BASE_VERSION_H
 
-#define QUEEN_VERSION "2.0.0"
+#define QUEEN_VERSION "2.1.0"
 #define QUEEN_ENGINE  "queen-fcgi"
 
 /* What the nginx include files of this release send. */
