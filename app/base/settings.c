@@ -96,8 +96,9 @@ void settings_queue_defaults(const struct settings *s, struct buf *out)
 {
     buf_printf(out,
                "{\"QUEEN_DEFAULT_PROFILE\":\"%s\",\"QUEEN_DEFAULT_RETRY_SCOPE\":\"%s\","
-               "\"QUEEN_DEFAULT_MAX_DELIVERIES\":%d}",
-               s->default_profile, s->default_retry_scope, (int)s->default_max_deliveries);
+               "\"QUEEN_DEFAULT_RETRY_DELAY\":%d,\"QUEEN_DEFAULT_MAX_DELIVERIES\":%d}",
+               s->default_profile, s->default_retry_scope, (int)s->default_retry_delay_ms,
+               (int)s->default_max_deliveries);
 }
 
 static bool settings_check_queue_defaults(const struct settings *s, struct err *err)

@@ -81,7 +81,7 @@ static bool keeper_start(struct keeper *k, struct err *err)
 {
     if (!logger_load_settings(&k->settings, err))
         return false;
-    session_use_default_profile(&k->settings);
+    session_use_stored_defaults(&k->settings);
     if (*k->settings.encryption_key != '\0') {
         k->cipher = cipher_new(&k->settings, err);
         if (k->cipher == NULL)

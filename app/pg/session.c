@@ -23,18 +23,30 @@ enum {
 #define SERVER_AND_BACKEND                                                                         \
     "(extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pg_backend_pid()"
 
-static const struct settings *queue_defaults;
-static bool creates_job_queues;
+#define STANDARD_RETRY_DELAY_MS 1000 /* what queue_options_v1 has without a setting */
 
-void session_use_default_profile(const struct settings *settings)
+static const struct settings *queue_defaults;
+static const struct settings *stored_defaults;
+
+void session_use_stored_defaults(const struct settings *settings)
 {
-    creates_job_queues = strcmp(settings->default_profile, "jobs") == 0;
+    stored_defaults = settings;
 }
 
 void session_use_queue_defaults(const struct settings *settings)
 {
-    session_use_default_profile(settings);
+    session_use_stored_defaults(settings);
     queue_defaults = settings;
+}
+
+static void session_sql_stored_defaults(struct buf *sql, const struct settings *s,
+                                        const char *local)
+{
+    if (strcmp(s->default_profile, "jobs") == 0)
+        buf_printf(sql, ", set_config('queen.profile', 'jobs', %s)", local);
+    if (s->default_retry_delay_ms != STANDARD_RETRY_DELAY_MS)
+        buf_printf(sql, ", set_config('queen.retry_delay', '%d', %s)",
+                   (int)s->default_retry_delay_ms, local);
 }
 
 /* settings_load() admits only fixed words, so the texts need no quoting. */
@@ -95,8 +107,8 @@ static void session_sql_settings(struct buf *sql, const PGconn *pg, unsigned loc
                    ", case when current_setting('synchronous_commit') in ('off', 'on')"
                    " then set_config('synchronous_commit', 'on', %s) end",
                    local);
-    if (creates_job_queues)
-        buf_printf(sql, ", set_config('queen.profile', 'jobs', %s)", local);
+    if (stored_defaults != NULL)
+        session_sql_stored_defaults(sql, stored_defaults, local);
     if (queue_defaults != NULL)
         session_sql_defaults(sql, queue_defaults, local);
 }

@@ -24,8 +24,8 @@ struct session {
 /* Makes this process's sessions carry the host's defaults of queue options, for host_default_v1.
  * Call it before the first connection; the settings must stay valid. */
 void session_use_queue_defaults(const struct settings *settings);
-/* The same for the profile alone, which applies when a queue is created. */
-void session_use_default_profile(const struct settings *settings);
+/* The same for those alone that are stored in a new queue: its profile and retryDelay. */
+void session_use_stored_defaults(const struct settings *settings);
 
 /* Sends the set-up of a new connection; a direct one listens on channel, if any. Returns as
  * PQsendQuery() does. Only an extra one is checked for `crowded`.

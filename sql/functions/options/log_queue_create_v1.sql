@@ -1,4 +1,4 @@
--- log_queue_create_v1: creates the queues of these names that do not exist, with column defaults and the host's profile.
+-- log_queue_create_v1: creates the queues of these names that do not exist, with the defaults of the columns and of the host.
 --
 -- Parameters: p_names       queue names; NULL and empty ones are passed over
 --             p_adoptable   they get no message yet, so configure may treat them as new (schedule_queue_adopt_v1)
@@ -19,12 +19,15 @@ declare
     v_ids uuid[];
 begin
     with created as (
-        insert into queen.queues (id, name, namespace, task, made_by_schedule, unconfigured)
+        insert into queen.queues (id, name, namespace, task, made_by_schedule, unconfigured,
+                                  retry_delay)
         select queen.uuid_v7_v1(), n.name,
                case when position('.' in n.name) = 0 then queen.name_plain_v1(n.name)
                     else queen.queue_default_label_v1(n.name, 'namespace') end,
                queen.queue_default_label_v1(n.name, 'task'),
-               nullif(p_adoptable, false), true
+               nullif(p_adoptable, false), true,
+               (select spec.default_value::int from queen.queue_options_v1() as spec
+                where spec.col = 'retry_delay')
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''
           and (select true from queen.queues q where q.name = n.name) is null
