@@ -9,6 +9,8 @@ export const MANUAL_TESTS = {
     'tests/e2e/docs/commands.test.mjs': {},
     'tests/e2e/docs/statements.test.mjs': {},
     'tests/e2e/docs/migration.test.mjs': {},
+    'tests/e2e/docs/projection.test.mjs': {},
+    'tests/clients/migration.test.mjs': {},
     'tests/e2e/clients/clients_page.test.mjs': {},
     'tests/e2e/ctl/work.test.mjs': { only: /PHP/ },
 

@@ -17,22 +17,6 @@ const SHARED = ['build', 'tests/node_modules', 'tests/clients/node', 'tests/clie
 const EDITS = [
     // The packages' guides lie beside their code, which is today's.
     ['tests/clients/packages.test.mjs', "'app/clients/python/README.md'", "'released/app/clients/python/README.md'"],
-    // The release's own test of the Node guide needs a compiler API that TypeScript has dropped.
-    ['tests/clients/packages.test.mjs', 'const imports = ', `
-        const [example] = blocks('released/app/clients/node/README.md', 'js');
-        await runFirstJob(t, process.execPath, project + '/readme.mjs', example.replace('http://127.0.0.1:6632', context.instance.url));
-        const imports = `],
-    // Types are checked for the versions of Node and Python that run the programs.
-    ['tests/clients/installed.mjs', "'es2022'", "'esnext'"],
-    ['tests/clients/installed.mjs', "'node16'", "'nodenext', '--types', 'node'"],
-    ['tests/clients/packages.test.mjs', "'--python-version', '3.10', ", ''],
-    // Whether the default pause has ended by this pop depends on the time, so no entry could admit the difference.
-    ['tests/e2e/docs/statements.test.mjs', 'await c.queen.take(queue, [next], { batch: 1 });',
-        'await c.queen.take(queue, [next], { batch: 1 }, PATIENT);'],
-    // Today's requirements have one Django.
-    ['tests/clients/library_django.test.mjs', "import { django5, django6 } from './django_versions.mjs';", `
-        import { pythonWith } from './venv.mjs';
-        const django5 = () => undefined, django6 = async () => ({ python: await pythonWith('django'), packages: '' });`],
 ];
 
 /** @param {string} tree an empty directory */

@@ -7,7 +7,7 @@ set -euo pipefail
 
 # What the package needs is there beforehand, because the booted root reaches no mirror.
 PACKAGES=(systemd dbus procps ca-certificates curl libfcgi0ldbl libjs-chart.js libjson-c5 nginx spawn-fcgi)
-RELEASE=4f6fa2b3 # the upgrades start from it
+RELEASE=4f6fa2b3 # 1.2.0, the last release whose upgrade needs a restart
 
 base=$cache/$suite-boot-$(cksum <<<"${PACKAGES[*]}" | cut -d ' ' -f 1)
 if [ ! -d "$base" ]; then

@@ -7,6 +7,7 @@ import { report } from '../../lib/differential/report.mjs';
 import { Search } from '../../lib/differential/search.mjs';
 import { Side } from '../../lib/differential/side.mjs';
 import { startInstance } from '../../lib/instance.mjs';
+import { zeroDefaultRetryDelay } from '../../lib/internals/steady.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
 import { sized } from '../../lib/soak.mjs';
 
@@ -25,8 +26,9 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
         unpatch = await sides.current.patch(entries.flatMap(({ patches = [] }) => patches));
     }
     before(async () => {
-        // 1.2.0 applies these options only on request.
-        sides.released = await Side.start((await importRelease(release)).startInstance, { QUEEN_BUILD_DIR: '', QUEEN_DEFAULT_ENFORCE: 'retryDelay,maxSize,priority' });
+        const released = await importRelease(release);
+        sides.released = await Side.start((options) => released.startInstance({ ...options, defaultPause: true }), { QUEEN_BUILD_DIR: '' });
+        await zeroDefaultRetryDelay(sides.released.instance);
         sides.current = await Side.start(startInstance, settingsOf(ADMITTED));
         await patchFor(ADMITTED);
     });

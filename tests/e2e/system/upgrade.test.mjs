@@ -5,11 +5,12 @@ import { checkout, Instance, run } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
-import { get, IDS, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, useClient } from './upgrade_data/client.mjs';
+import { get, IDS, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, useClient, WAIT } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, TENTH_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
 const FIRST_RELOADED = RELEASES.indexOf('9f7c862c'); // 1.0.0
+const FIRST_SERVED = RELEASES.indexOf('04748819'); // 2.0.0, the oldest whose hosts run on today's schema
 
 const url = (database) => `host=${queen.instance.runDir}/postgres user=queen dbname=${database}`;
 
@@ -33,13 +34,13 @@ let newFunctions; // the same for every release
 
 for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipUnlessBuilt(commit, 'the upgrade test') }, () => {
-        const isFirst = commit === RELEASES[0];
+        const isFirst = commit === RELEASES[0], isServed = RELEASES.indexOf(commit) >= FIRST_SERVED;
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
         const from = (index, data) => RELEASES.indexOf(commit) >= index && data;
         const undrained = { ...UNDRAINED, ...from(1, SECOND_RELEASE_UNDRAINED), ...from(8, NINTH_RELEASE_UNDRAINED), ...from(9, TENTH_RELEASE_UNDRAINED) };
         const checks = {};
-        let release, refusal;
+        let release, migration;
 
         before(async () => {
             release = await importRelease(commit);
@@ -47,12 +48,13 @@ for (const commit of RELEASES) {
             for (const name of [...WRITTEN_FIRST, ...Object.keys(stored)]) checks[name] ??= await stored[name]?.();
             await post('/api/v1/system/maintenance', { enabled: true });
             for (const [name, write] of Object.entries(undrained)) checks[name] = await write();
-            refusal = await migrateWhileRunning({ QUEEN_ENCRYPTION_KEY: SECOND_RELEASE_SETTINGS.QUEEN_ENCRYPTION_KEY });
+            migration = await migrateWhileRunning({ QUEEN_ENCRYPTION_KEY: SECOND_RELEASE_SETTINGS.QUEEN_ENCRYPTION_KEY });
 
             queen.instance = new Instance({ ...queen.instance, env: { ...queen.instance.env, QUEEN_BUILD_DIR: process.env.QUEEN_BUILD_DIR } });
             assert.match(await queen.instance.up(), /already up/);
             if (RELEASES.indexOf(commit) >= FIRST_RELOADED) {
-                assert.match(await run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env }), /^restarting[^]*^Queen is up/m);
+                const output = await run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env });
+                assert.equal(/^restarting[^]*^Queen is up/m.test(output), !isServed, output);
             } else {
                 await queen.instance.down();
                 await queen.instance.up();
@@ -79,9 +81,23 @@ for (const commit of RELEASES) {
             await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');
         });
 
+        if (isServed) {
+            it('its hosts, which serve beside a new one and leave the new functions in place', async (t) => {
+                assert.deepEqual([migration.code, migration.changed], [0, true]);
+                const old = new Queen(await release.startInstance({ workers: 1, env: { ...settings, QUEEN_DATABASE_URL: url('queen') } }));
+                t.after(() => (old.close(), old.instance.stop()));
+                for (const [from, to, id] of [[old, queen, 'from the old host'], [queen, old, 'from the new host']]) {
+                    await from.push('both.releases', [id]);
+                    await (await to.take('both.releases', [id], {}, WAIT)).complete();
+                }
+                assert.deepEqual(await functionsOf('queen'), await (newFunctions ??= functionsOfNewDatabase()));
+            });
+            return;
+        }
+
         it('its schema while a host of that release is connected', () => {
-            assert.match(refusal.output, /too old for the new schema. Nothing was changed. Stop Queen.*a release before 2.0.0 from a local socket/);
-            assert.deepEqual([refusal.code, refusal.changed], [1, false]);
+            assert.match(migration.output, /too old for the new schema. Nothing was changed. Stop Queen.*a release before 2.0.0 from a local socket/);
+            assert.deepEqual([migration.code, migration.changed], [1, false]);
         });
 
         it('a host of that release from starting on the new schema', async () => {

@@ -32,7 +32,7 @@ function valuesAgree(key, released, current) {
 }
 
 /**
- * An answer of the release, with today's words in place of whole strings.
+ * An answer of this build, with the release's words in place of whole strings.
  * @param {unknown} answer @param {Record<string, string>} rewordings
  * @returns {unknown}
  */

@@ -22,9 +22,8 @@ const seekTarget = (a) => a.pick([{ toEnd: true }, { timestamp: pastTime(a) }, {
 const cursor = (a) => ({ queue: a.queue(), consumerGroup: a.group() ?? QUEUE_MODE });
 /** @type {Fields} */
 const job = (a) => ({ ...a.message(), ...a.some({ consumerGroup: a.group() }) });
+const BULK_TARGETS = [{}, { onlyFailedGroup: false }, { onlyFailedGroup: true, keepId: false }];
 /** @type {Fields} */
-// The release has other defaults for a bulk replay.
-const BULK_TARGETS = [{ onlyFailedGroup: false }, { onlyFailedGroup: true, keepId: false }, { keepId: true }];
 const replayOptions = (a) => a.some({ onlyFailedGroup: true, keepId: true });
 /** @type {Fields} */
 const timer = (a) => {

@@ -43,7 +43,7 @@ class Run {
         if (this.calmly) await quiet(...new Set(this.clients.flatMap(({ side }) => [side.instance, side.database])));
         const exchange = { step, released, current, received: this.clients[0].received };
         this.history.push(exchange);
-        const found = mismatches(reworded(released, this.clients[1].side.rewordings), current);
+        const found = mismatches(released, reworded(current, this.clients[1].side.rewordings));
         return found.length > 0 ? { ...exchange, mismatches: found } : undefined;
     }
 

@@ -35,7 +35,7 @@ export class Side {
 
     /** @param {StartInstance} startInstance @param {Record<string, string>} env */
     static async start(startInstance, env) {
-        const side = new Side(await startInstance({ workers: 1, defaultPause: true, env: { ...SETTINGS, ...env } }));
+        const side = new Side(await startInstance({ workers: 1, env: { ...SETTINGS, ...env } }));
         try {
             await side.session.connect();
             for (const setting of SERVER_SETTINGS) await side.session.query(`alter system set ${setting}`);

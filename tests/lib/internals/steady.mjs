@@ -1,7 +1,6 @@
 // Takes chance and timing out of a database, so that equal requests get equal answers from two brokers.
 // It must work on the latest release too.
 import { agingStatements, PURGES } from './clock.mjs';
-import { skipDefaultPause } from './default_pause.mjs';
 import { patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 import { storeSwitch } from './switches.mjs';
@@ -62,13 +61,19 @@ export async function makeSteady(instance) {
     await instance.psql(`create schema steady; ${RISING_ID} ${FIRE} ${pass(await instance.psql(agingStatements('p_time')))}`);
     await patchFunction(instance, 'partition_id_new_v1', /gen_random_uuid[^]*gen_random_uuid/,
         (text) => text.replaceAll('gen_random_uuid', 'steady.rising_id'));
-    // A pause of one second would make the real time matter.
-    await skipDefaultPause(instance);
-    // The pause before a retry has a random part, which 1.2.0 adds in a function of its own.
-    const isApart = await instance.psql("select to_regproc('queen.job_pause_v1') is not null") === 't';
-    await patchFunction(instance, isApart ? 'job_pause_v1' : 'retry_pause_v1', /random\(\)/, () => '0.5::float8');
+    // The pause before a retry has a random part.
+    await patchFunction(instance, 'retry_pause_v1', /random\(\)/, () => '0.5::float8');
     // Autopilot widens batches that take less than this time, so every consumer counts as quick.
     await patchFunction(instance, 'batch_seconds_v1', /least\(.*\)/, () => '600::numeric');
+}
+
+/**
+ * Does for 2.0.0 what QUEEN_DEFAULT_RETRY_DELAY=0 does for this build. A pause of one second would make the real time matter.
+ * @param {import('../instance.mjs').Instance} instance
+ */
+export async function zeroDefaultRetryDelay(instance) {
+    await instance.psql('alter table queen.queues alter retry_delay set default 0');
+    await patchFunction(instance, 'queue_options_v1', /"default": 1000,/, () => '"default": 0,');
 }
 
 /** Fires the timers that are due, and releases the jobs that their flows allow. */
