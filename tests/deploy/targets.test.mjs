@@ -40,6 +40,7 @@ describe('the selection of tests', () => {
     Object.assign(process.env, { QUEEN_TEST_LINT_STAMPS: directory, QUEEN_TEST_LINT_FILES: '.ci/run' });
     const [quick, slow, all, lint, extended, guards, plans] = ['test', 'test-slow', 'test-all', 'lint', 'test-extended', 'bench-guards', 'test-plans']
         .map((suite) => SUITES[suite](suite).map(({ name }) => name));
+    const manual = Object.keys(MANUAL_TESTS).map((file) => `released ${file}`);
     const missing = (names, from) => names.filter((name) => !from.includes(name));
 
     it('puts every file but the guards on loads, and the linters into test-all, and each of these into either test or test-slow', () => {
@@ -49,16 +50,15 @@ describe('the selection of tests', () => {
     });
 
     it('adds the real clients, the failover, the package and the released manual to test-slow in test-extended, each once', () => {
-        const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh',
-            ...Object.keys(MANUAL_TESTS).map((file) => `released ${file}`)];
+        const added = [...filesIn('tests/clients', '.test.mjs'), 'tests/failover/patroni.test.mjs', 'tests/package/run.sh', ...manual];
         assert.deepEqual([...extended].sort(), [...new Set([...slow, ...added])].sort());
     });
 
-    it('leaves only files of long.txt out of the short test-extended', (t) => {
+    it('leaves only the released manual and files of long.txt out of the short test-extended', (t) => {
         process.env.QUEEN_TEST_SHORT = '1';
         t.after(() => delete process.env.QUEEN_TEST_SHORT);
         const short = SUITES['test-extended']('').map(({ name }) => name);
-        assert.deepEqual(missing(extended, [...short, ...lint]).sort(), Object.values(leftOutOfShortForm(checkout)).flat().sort());
+        assert.deepEqual(missing(extended, [...short, ...lint]).sort(), [...manual, ...Object.values(leftOutOfShortForm(checkout)).flat()].sort());
         assert.deepEqual(missing(LONG_FILES, extended), []);
     });
 

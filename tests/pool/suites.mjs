@@ -107,7 +107,7 @@ function inChosenForm(jobs) {
     if (withoutTime.length > 0 && process.env.QUEEN_TEST_SKIPPED) {
         fs.appendFileSync(process.env.QUEEN_TEST_SKIPPED, `skipped: SHORT=1 has no time for these changed files: ${withoutTime.join(' ')}\n`);
     }
-    return jobs.filter((job) => !leftOut.has(job.source ?? job.name));
+    return jobs.filter((job) => job.suite !== 'manual' && !leftOut.has(job.source ?? job.name));
 }
 
 /** @type {(job: Job) => boolean} */
