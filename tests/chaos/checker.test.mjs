@@ -8,7 +8,7 @@ import { until } from '../lib/wait.mjs';
 describe('the load notices', () => {
     let instance;
     before(async () => {
-        instance = await startInstance({ workers: 1 });
+        instance = await startInstance({ workers: 1, defaultPause: true });
     });
     after(async () => {
         await instance?.stop();

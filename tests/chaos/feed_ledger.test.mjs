@@ -17,7 +17,7 @@ const WRITES = sized(40, 300); // before each fault
 let hosts, pooled;
 
 before(async () => {
-    const direct = new Queen(await startInstance({ workers: 2 }));
+    const direct = new Queen(await startInstance({ workers: 2, defaultPause: true }));
     hosts = [direct];
     await slowCommits(direct.instance, 'late');
     pooled = await startPooledHost(direct.instance, 'transaction', {});

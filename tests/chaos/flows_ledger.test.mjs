@@ -11,15 +11,16 @@ import { sized } from '../lib/soak.mjs';
 import { FlowLedger, QUEUES } from './lib/flow_ledger.mjs';
 
 const SEED = Number(process.env.QUEEN_LEDGER_SEED ?? 1);
+const RETRY_DELAY = SEED % 2 === 1 ? undefined : 100; // odd seeds have the default
 const KEYS = sized(20, 200);
 
 let direct, pooled, ledger;
 
 before(async () => {
-    direct = new Queen(await startInstance({ workers: 1 }));
+    direct = new Queen(await startInstance({ workers: 1, defaultPause: true }));
     pooled = await startPooledHost(direct.instance, 'transaction');
     for (const queue of QUEUES) {
-        await direct.configure(queue, { profile: 'jobs', jobHistory: queue === QUEUES[0], leaseTime: 3, retryDelay: 100, retryLimit: 100, maxDeliveries: 0 });
+        await direct.configure(queue, { profile: 'jobs', jobHistory: queue === QUEUES[0], leaseTime: 3, retryDelay: RETRY_DELAY, retryLimit: 100, maxDeliveries: 0 });
     }
 });
 

@@ -10,7 +10,7 @@ describe('graceful stop of workers', () => {
     let instance;
     let client;
     before(async () => {
-        instance = await startInstance({ workers: 2 });
+        instance = await startInstance({ workers: 2, defaultPause: true });
         client = new Client(instance.url);
     });
     after(async () => {

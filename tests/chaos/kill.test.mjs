@@ -14,7 +14,7 @@ const SERVES_AGAIN_MS = sized(30000, 10000);
 describe('kill under load', () => {
     let instance;
     before(async () => {
-        instance = await startInstance({ workers: 2 });
+        instance = await startInstance({ workers: 2, defaultPause: true });
     });
     after(async () => {
         await instance?.stop();

@@ -19,7 +19,7 @@ const env = { QUEEN_FALLBACK_POLL_MS: '200' };
 let direct, pooled, ledger;
 
 before(async () => {
-    direct = new Queen(await startInstance({ workers: 1, env }));
+    direct = new Queen(await startInstance({ workers: 1, defaultPause: true, env }));
     await gateClaims(direct.instance);
     pooled = await startPooledHost(direct.instance, 'transaction', { ...env, QUEEN_SHARE_CONNECTIONS: 'true' });
 });

@@ -14,7 +14,7 @@ const STRIKES = sized(6, 12);
 
 let instance;
 before(async () => {
-    instance = await startInstance({ workers: 3 });
+    instance = await startInstance({ workers: 3, defaultPause: true });
 });
 after(async () => {
     await instance?.stop();

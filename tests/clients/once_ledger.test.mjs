@@ -14,7 +14,7 @@ import { pythonWith } from './venv.mjs';
 
 const JOBS = sized(60, 2000), FAULTS = sized(6, 24);
 const SIGNALS = ['SIGKILL', 'SIGSTOP'], POINTS = ['begun', 'receipt', 'committed'];
-const c = useQueen({ workers: 1 });
+const c = useQueen({ workers: 1, defaultPause: true });
 let relay, pooler;
 
 /* Resolves to the sum of their amounts. */

@@ -153,7 +153,7 @@ describe(`the SQS ledger with seed ${SEED}`, { timeout: 1200000 }, () => {
     before(async () => {
         database = await startPostgres();
         for (const i of range(2)) {
-            const instance = await startInstance({ env: { QUEEN_SQS: 'true', QUEEN_DATABASE_URL: databaseUrl([database]) } }), queen = new Queen(instance);
+            const instance = await startInstance({ defaultPause: true, env: { QUEEN_SQS: 'true', QUEEN_DATABASE_URL: databaseUrl([database]) } }), queen = new Queen(instance);
             hosts[i] = { instance, queen, sqs: new Sqs(queen) };
             hosts[i].clients = await Clients.at(instance.url);
         }

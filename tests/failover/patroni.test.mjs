@@ -17,7 +17,7 @@ describe('Patroni failover', () => {
         await cluster.start();
         // Requests outlast a failover, so the broker's own retries settle every one of them.
         for (const nodes of [cluster.nodes, [...cluster.nodes].reverse()]) {
-            hosts.push(await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: cluster.url('queen', nodes), QUEEN_REQUEST_TIMEOUT_MS: String(PATIENCE_MS) } }));
+            hosts.push(await startInstance({ workers: 1, defaultPause: true, env: { QUEEN_DATABASE_URL: cluster.url('queen', nodes), QUEEN_REQUEST_TIMEOUT_MS: String(PATIENCE_MS) } }));
         }
     });
     after(() => Promise.all(hosts.map((host) => host.stop())).finally(() => cluster.remove()));

@@ -10,9 +10,8 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { skipDefaultPause } from './internals/default_pause.mjs';
 import { freePort } from './ports.mjs';
-import { query, Sessions } from './query.mjs';
+import { Sessions } from './query.mjs';
 import { until } from './wait.mjs';
 
 export { freePort };
@@ -157,7 +156,7 @@ export class Instance {
 
 /* options: workers, env (settings of the programs), port (default: a free one), shared, up (false: the caller starts it),
  * migrated (true: it starts from the copy of a migrated cluster, whatever its settings),
- * defaultPause (true: queues with the default retryDelay pause, as a user's do; see tests/README.md). */
+ * defaultPause (true: it has no QUEEN_DEFAULT_RETRY_DELAY=0, so a retry waits as a user's does). */
 export async function startInstance({ workers = 2, env = {}, port, shared = false, up = true, migrated = false, defaultPause = false } = {}) {
     if (shared && process.env.QUEEN_TEST_URL && process.env.QUEEN_TEST_RUN_DIR) {
         return new Instance({ url: process.env.QUEEN_TEST_URL, runDir: process.env.QUEEN_TEST_RUN_DIR, env: { ...process.env }, owned: false });
@@ -167,6 +166,8 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     const runDir = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'queen-test-')));
     const chosen = port ?? (await freePort());
     inherited.QUEEN_DISK_RESERVE_MB ??= '64'; // the default would fail every push where less than 1 GiB is free
+    if (defaultPause) delete inherited.QUEEN_DEFAULT_RETRY_DELAY;
+    else inherited.QUEEN_DEFAULT_RETRY_DELAY = '0';
     if (inherited.QUEEN_TEST_EMPTY_CLUSTER && !env.QUEEN_CONFIG) inherited.QUEEN_ACK_REGISTRY_MB ??= '8'; // every start clears this memory
     const instance = new Instance({
         url: `http://127.0.0.1:${chosen}`,
@@ -177,9 +178,6 @@ export async function startInstance({ workers = 2, env = {}, port, shared = fals
     try {
         if (migrated || hasUsualCluster(instance)) await copyEmptyCluster(runDir, instance.env);
         if (up) await instance.up();
-        if (up && !defaultPause && (migrated || hasUsualCluster(instance)) && !instance.env.QUEEN_DATABASE_URL) {
-            await skipDefaultPause({ psql: (sql) => query(privateServer(runDir), sql) });
-        }
     } catch (error) {
         await instance.stop().catch(() => {});
         throw error;

@@ -9,7 +9,8 @@ export async function startPooledHost(instance, mode, env) {
     const relay = await startPgRelay(`${instance.runDir}/postgres/.s.PGSQL.5432`);
     const pooler = await startPgBouncer(relay, mode, { server_tls_sslmode: 'disable' });
     const QUEEN_DATABASE_URL = databaseUrl([pooler], { database: 'queen' });
-    const queen = new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } }));
+    const defaultPause = instance.env.QUEEN_DEFAULT_RETRY_DELAY === undefined;
+    const queen = new Queen(await startInstance({ workers: 1, defaultPause, env: { ...env, QUEEN_DATABASE_URL } }));
     async function stop() {
         queen.close();
         await queen.instance.stop();

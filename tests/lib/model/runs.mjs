@@ -40,13 +40,13 @@ export async function withTwoHosts({ pooler, ...env }, action) {
     const hosts = [];
     let pooled;
     try {
-        const instance = await startInstance({ env });
+        const instance = await startInstance({ defaultPause: true, env });
         hosts.push(new Queen(instance));
         await watchFloors(instance);
         await skipTurns(instance);
         const QUEEN_DATABASE_URL = `host=${instance.runDir}/postgres user=queen dbname=queen`;
         if (pooler) pooled = await startPooledHost(instance, pooler, env);
-        else hosts.push(new Queen(await startInstance({ workers: 1, env: { ...env, QUEEN_DATABASE_URL } })));
+        else hosts.push(new Queen(await startInstance({ workers: 1, defaultPause: true, env: { ...env, QUEEN_DATABASE_URL } })));
         await action(pooled ? [...hosts, pooled.queen] : hosts);
         assert.equal(await floorViolations(instance), '', "open rows that were due before their cursor's floor");
     } finally {

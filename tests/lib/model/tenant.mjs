@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { QUEUE_MODE } from '../queen.mjs';
+import { outwaitPauses } from './default_pause.mjs';
 
 export const GROUPS = [QUEUE_MODE, 'g'];
 const REPORTED_LINES = Number(process.env.QUEEN_TEST_HISTORY ?? 30);
@@ -18,8 +19,11 @@ export class Tenant {
         Object.assign(this, { walk, name, headers, model, random: walk.random, namespace: `model${walk.seed}`, queue: `model${walk.seed}.jobs` });
     }
 
-    request(method, path, body, host = this.walk.host) {
-        return this.walk.hosts[host].request(method, `/api/v1${path}`, { headers: this.headers, body: body && JSON.stringify(body) });
+    async request(method, path, body, host = this.walk.host) {
+        const text = body && JSON.stringify(body), sentAt = Date.now();
+        const answer = await this.walk.hosts[host].request(method, `/api/v1${path}`, { headers: this.headers, body: text });
+        if (this.walk.hasDefaultPause && text?.includes('"status":"failed"')) await outwaitPauses(this, sentAt);
+        return answer;
     }
 
     /* The body of an answer that must be a success. */

@@ -5,6 +5,7 @@ import { passHours, setClockBack } from '../internals/clock.mjs';
 import { random } from '../random.mjs';
 import { until } from '../wait.mjs';
 import { Unspecified } from './ack.mjs';
+import { optionsOf } from './default_pause.mjs';
 import { HOUR, someOptions } from './options.mjs';
 import { QueueModel } from './queue.mjs';
 import * as deliver from './steps_deliver.mjs';
@@ -54,9 +55,9 @@ class Walk {
     failure = null;
 
     constructor(hosts, seed, variant) {
-        Object.assign(this, { hosts, seed, variant, random: random(seed) });
+        Object.assign(this, { hosts, seed, variant, random: random(seed), hasDefaultPause: variant.hasDefaultPause });
         this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => (
-            new Tenant(this, name, headers, new QueueModel(PARTITIONS, GROUPS, someOptions(this.random, 2 * seed + i)))));
+            new Tenant(this, name, headers, new QueueModel(PARTITIONS, GROUPS, optionsOf(this, someOptions(this.random, 2 * seed + i))))));
         this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(variant.weights ?? (this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS))]));
     }
 
@@ -114,7 +115,7 @@ export const together = (walks, action) => Promise.all(walks.filter(({ failure }
 })));
 
 /* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred.
- * variant: {weights, steps, afterClockStep, steadyClock} of walks that have steps of their own. */
+ * variant: {weights, steps, afterClockStep, steadyClock, hasDefaultPause} of walks that have steps of their own. */
 export async function runWalks(hosts, seeds, steps, variant = {}) {
     const walks = seeds.map((seed) => new Walk(hosts, seed, variant));
     await together(walks, (walk) => walk.start());

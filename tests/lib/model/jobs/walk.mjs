@@ -2,6 +2,7 @@
 import { random } from '../../random.mjs';
 import { sleep } from '../../wait.mjs';
 import { passHours } from '../../internals/clock.mjs';
+import { optionsOf } from '../default_pause.mjs';
 import { HOUR, someOptions } from '../options.mjs';
 import { liftEverything, pauseGroup, pauseQueue, resume } from '../steps_flow.mjs';
 import { limitGroup } from '../steps_group.mjs';
@@ -57,10 +58,10 @@ class JobWalk {
     rounds = []; // the cases of each
     shownKeys = new Map(); // the jobs of each flow, when they were last compared
 
-    constructor(hosts, seed, withFlows) {
-        Object.assign(this, { hosts, seed, withFlows, random: random(seed) });
+    constructor(hosts, seed, withFlows, hasDefaultPause) {
+        Object.assign(this, { hosts, seed, withFlows, hasDefaultPause, random: random(seed) });
         const [name, headers] = this.random.pick(Object.entries(TENANT_HEADERS));
-        this.t = new Tenant(this, name, headers, new JobQueueModel(GROUPS, someJobOptions(this.random, seed)));
+        this.t = new Tenant(this, name, headers, new JobQueueModel(GROUPS, optionsOf(this, someJobOptions(this.random, seed))));
     }
 
     async start() {
@@ -136,8 +137,8 @@ class JobWalk {
 }
 
 /* Returns each walk's first failure, and the cases that occurred. */
-export async function runJobWalks(hosts, seeds, steps, withFlows = false) {
-    const walks = seeds.map((seed) => new JobWalk(hosts, seed, withFlows));
+export async function runJobWalks(hosts, seeds, steps, withFlows = false, hasDefaultPause = false) {
+    const walks = seeds.map((seed) => new JobWalk(hosts, seed, withFlows, hasDefaultPause));
     const all = (action) => together(walks, action);
     async function pass(hours) {
         await all((walk) => walk.endRound(hours));
