@@ -7,6 +7,7 @@ import { checkout } from '../lib/instance.mjs';
 import { USES_HISTORY } from '../lib/release.mjs';
 
 const PUBLIC = ['add', 'add_as', 'once', 'push', 'push_as', 'push_unique', 'push_unique_as', 'push_flow', 'push_flow_as', 'outbox'];
+const WHOLE_SCHEMA_TESTS = ['bodies', 'concurrency', 'flat', 'message_cost', 'old_versions', 'other_queues', 'plan_age', 'plans', 'replica_identity'];
 
 const read = (file) => fs.readFileSync(path.join(checkout, file), 'utf8');
 const filesIn = (folder, ending) => fs.readdirSync(path.join(checkout, folder), { recursive: true }).filter((name) => name.endsWith(ending)).map((name) => `${folder}/${name}`);
@@ -26,6 +27,16 @@ it('end-to-end tests leave the names of tables and functions to tests/lib/intern
 it('only patchFunction() reads the text of a function to change it, because it fails without a match', () => {
     const files = filesIn('tests/lib', '.mjs').filter((file) => !file.endsWith('/patches.mjs'));
     assert.deepEqual(linesWith(/pg_get_functiondef|prosrc/, files), []);
+});
+
+it('an SQL test is in a folder that sql/functions has, unless it is about the whole schema', () => {
+    const folders = new Set(filesIn('sql/functions', '.sql').map((file) => path.relative('sql/functions', path.dirname(file))));
+    const others = filesIn('tests/sql', '.sql').map((file) => path.relative('tests/sql', file)).filter((name) => !folders.has(path.dirname(name)));
+    assert.deepEqual(others.sort(), WHOLE_SCHEMA_TESTS.map((name) => `${name}.sql`).sort());
+});
+
+it('the name of an SQL test does not start with a number', () => {
+    assert.deepEqual(filesIn('tests/sql', '.sql').filter((file) => /^\d/.test(path.basename(file))), []);
 });
 
 it('a sleep gives its reason', () => {

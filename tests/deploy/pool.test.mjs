@@ -44,8 +44,29 @@ describe('the pool of jobs', () => {
     const FOREVER = 'setInterval(() => {}, 1000);';
 
     it('runs a file of SQL tests', async () => {
-        const { output } = await startPool([path.join(checkout, 'tests/sql/46_replica_identity.sql')], { V: '1' }).ended;
+        const { output } = await startPool([path.join(checkout, 'tests/sql/replica_identity.sql')], { V: '1' }).ended;
         assert.match(output, /Result: PASS[^]*^jobs: 1 passed, 0 failed/m);
+    });
+
+    it('runs a folder of SQL tests', async () => {
+        const folder = path.join(checkout, 'tests/sql/sqs');
+        const { output } = await startPool([folder]).ended;
+        assert.match(output, new RegExp(`^jobs: ${fs.readdirSync(folder).length} passed, 0 failed`, 'm'));
+    });
+
+    it('has a runner of SQL tests that takes folders and files, and refuses a name that does not exist', () => {
+        const run = (...names) => execFileSync('tests/sql/run.sh', names, { cwd: checkout, encoding: 'utf8', stdio: 'pipe' });
+        assert.match(run('letters', 'tests/sql/replica_identity.sql'), /^letters\/causes\.sql .*ok$[^]*^replica_identity\.sql .*ok$[^]*^Result: PASS/m);
+        assert.throws(() => run('letters', 'absent'), /absent: No such file/);
+    });
+
+    it('runs the tests of a folder and of those below it, and no other file', async () => {
+        fs.mkdirSync(path.join(directory, 'folder/inner'), { recursive: true });
+        for (const name of ['folder/upper', 'folder/inner/lower', 'folder_beside']) testFile(name, "it('passes', () => {});");
+        for (const name of ['helper.mjs', 'fixture.sql']) fs.writeFileSync(path.join(directory, 'folder', name), 'no test');
+        const { code, output } = await startPool([path.join(directory, 'folder')]).ended;
+        assert.equal(code, 0, output);
+        assert.match(output, /^jobs: 2 passed, 0 failed/m);
     });
 
     it('ends its output with the name, location and message of each failure, and prints only the progress of what passes', async () => {
@@ -126,8 +147,8 @@ describe('the pool of jobs', () => {
         const files = ['e2e/system/queue_model', 'clients/sqs_ledger', 'chaos/kill', 'failover/patroni', 'e2e/system/frozen_host', 'e2e/ctl/work_faults',
             'e2e/push/push_failures', 'e2e/system/rolling_upgrade', 'e2e/pop/pop'];
         assert.deepEqual(files.filter((name) => again(`tests/${name}.test.mjs`)), ['e2e/pop/pop']);
-        assert.deepEqual(['tests/sql/71_work_model.sql', 'build/unit/board_model_test', 'build/unit/ctl_test'].map((name) => again(name)), [false, false, true]);
-        assert.deepEqual([again('build/unit/ctl_test', '[  FAILED  ] counts'), again('tests/sql/06_dlq.sql', '# Failed test 3')], [false, false]);
+        assert.deepEqual(['tests/sql/work/work_model.sql', 'build/unit/board_model_test', 'build/unit/ctl_test'].map((name) => again(name)), [false, false, true]);
+        assert.deepEqual([again('build/unit/ctl_test', '[  FAILED  ] counts'), again('tests/sql/ack/filing_and_renewal.sql', '# Failed test 3')], [false, false]);
         assert.deepEqual([again('build/unit/ctl_test', '==1==ERROR: AddressSanitizer: heap-use-after-free'), again('eslint', '', true)], [false, false]);
     });
 

@@ -14,7 +14,7 @@ import { MANUAL_TESTS } from '../manual/files.mjs';
 import { QUICK_FILES } from '../pool/quick.mjs';
 import { isCrashTest } from '../pool/second_run.mjs';
 import { leftOutOfShortForm, LONG_FILES } from '../pool/short.mjs';
-import { SUITES } from '../pool/suites.mjs';
+import { fileJobs, SUITES } from '../pool/suites.mjs';
 
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'queen-targets-'));
 after(() => fs.rmSync(directory, { recursive: true }));
@@ -111,12 +111,31 @@ describe('the selection of tests', () => {
 
     it('gives the other versions of PostgreSQL only SQL tests of bodies, and of the plans of push, pop and ack', () => {
         assert.deepEqual(missing(plans, filesIn('tests/sql', '.sql')), []);
-        assert.deepEqual(missing(['00_bodies', '01_push', '10_plans', '72_flat', '90_message_cost'].map((name) => `tests/sql/${name}.sql`), plans),
-            ['tests/sql/01_push.sql']);
+        assert.deepEqual(missing(['bodies', 'push/push', 'plans', 'flat', 'message_cost'].map((name) => `tests/sql/${name}.sql`), plans),
+            ['tests/sql/push/push.sql']);
     });
 
     it('runs in test exactly the listed files', () => {
         assert.deepEqual(SUITES.test().map((job) => job.source ?? job.name).sort(), [...QUICK_FILES].sort());
+    });
+
+    it('selects by a folder its own tests, and refuses a folder without any', () => {
+        const sources = (folder) => fileJobs(path.resolve(folder)).map((job) => job.source ?? job.name).sort();
+        for (const [folder, ending] of [['tests/sql', '.sql'], ['tests/sql/work', '.sql'], ['tests/e2e/pop', '.test.mjs'], ['tests/unit/base', '_test.c']]) {
+            assert.deepEqual(sources(folder), filesIn(folder, ending).sort());
+        }
+        assert.throws(() => sources('sql/functions/pop'), /no tests in sql\/functions\/pop/);
+    });
+
+    it('builds the unit programs once for several selections', () => {
+        assert.equal(new Set([...fileJobs(path.resolve('tests/unit/base')), ...SUITES.unit('unit')].map((job) => job.needs)).size, 1);
+    });
+
+    it('makes one job of the SQL tests in a database that the caller names, also in test', (t) => {
+        process.env.QUEEN_TEST_DATABASE_URL = 'dbname=unused';
+        t.after(() => delete process.env.QUEEN_TEST_DATABASE_URL);
+        assert.equal(SUITES.test().filter((job) => job.suite === 'test-sql').length, 1);
+        assert.deepEqual(fileJobs(path.resolve('tests/sql/pop')).map((job) => job.command), [['tests/sql/run.sh', ...filesIn('tests/sql/pop', '.sql').sort()]]);
     });
 
     it('names in the last line of test what it left out', () => {

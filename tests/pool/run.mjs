@@ -1,4 +1,4 @@
-// node tests/pool/run.mjs SUITE|FILE...: runs suites (suites.mjs) and files of Node.js or SQL tests in one pool.
+// node tests/pool/run.mjs SUITE|FOLDER|FILE...: runs suites (suites.mjs), folders of tests and single tests in one pool.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';

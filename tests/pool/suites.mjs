@@ -5,7 +5,7 @@ import path from 'node:path';
 import { lintJobs } from '../lint/jobs.mjs';
 import { MANUAL_TESTS } from '../manual/files.mjs';
 import { CORES } from './capacity.mjs';
-import { isQuick } from './quick.mjs';
+import { isQuick, QUICK_FILES } from './quick.mjs';
 import { leftOutOfShortForm } from './short.mjs';
 import { CERTIFICATES, testFileJob } from './test_files.mjs';
 
@@ -13,8 +13,8 @@ import { CERTIFICATES, testFileJob } from './test_files.mjs';
 
 const MAIN_ROUTES = /\/(push\/push|jobs\/routes|pop|ack_status|ack_fast_path|retry_dlq|transaction|kv|configure)\.test\.mjs$/;
 /** What depends most on the version of PostgreSQL: that the functions compile, and the plans and row counts of push, pop and ack. */
-const MAIN_PLANS = ['00_bodies', '10_plans', '10_push_planning', '11_plan_age', '72_flat', '82_pop_one', '86_ack_by_offset', '88_pop_deliver', '90_caught_up',
-    '90_message_cost'].map((name) => `tests/sql/${name}.sql`);
+const MAIN_PLANS = ['bodies', 'plans', 'push/push_planning', 'plan_age', 'flat', 'pop/pop_one', 'ack/ack_by_offset', 'pop/pop_deliver', 'pop/caught_up',
+    'message_cost'].map((name) => `tests/sql/${name}.sql`);
 const SQL_RUNNER = 'tests/sql/run.sh';
 const GUARDS = 'tests/bench/guards';
 // Without --test, a file takes one process instead of two.
@@ -27,6 +27,8 @@ const OLD_RELEASES = { name: 'build the old releases', suite: 'build', backgroun
 const SMOKE_RUN = { name: 'tests/bench/smoke.mjs', command: [process.execPath, 'tests/bench/smoke.mjs'], env: { TMPDIR: os.tmpdir() }, showsOutput: true };
 /** @type {Job} */
 const PACKAGE = { name: 'tests/package/run.sh', suite: 'test-package', background: true, command: ['tests/package/run.sh'] };
+/** One job for each build directory, however many selections need it. @type {Map<string, Job>} */
+const unitBuilds = new Map();
 
 /** @type {(folder: string, ending: string) => string[]} */
 const filesIn = (folder, ending) => fs.readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`).filter((file) => file.endsWith(ending)).sort();
@@ -54,33 +56,42 @@ export function nodeJobs(files, suite) {
  */
 function unitJobs(suite, directory, ...variables) {
     const command = ['make', '-s', `--jobs=${CORES}`, `BUILD=${directory}`, ...variables, 'unit-programs'];
-    const needs = { name: `build ${directory}/unit`, suite: 'build', background: true, command };
+    const needs = unitBuilds.getOrInsert(directory, { name: `build ${directory}/unit`, suite: 'build', background: true, command });
     return filesIn('tests/unit', '_test.c').map((file) => {
         const name = `${directory}/unit/${path.basename(file, '.c')}`;
         return { name, source: file, suite, needs, command: [name], startsPostgres: true };
     });
 }
 
-/** @type {(name: string, suite: string) => Job} */
-const sqlJob = (name, suite) => ({ name, suite, command: [SQL_RUNNER, path.basename(name)], isSql: true });
-
 /**
  * A database that the caller names can be filled only once, so there the files are one job.
  * @param {string} suite
+ * @param {string[]} files
  * @returns {Job[]}
  */
-function sqlJobs(suite) {
-    const files = filesIn('tests/sql', '.sql');
-    if (process.env.QUEEN_TEST_DATABASE_URL) return [{ name: SQL_RUNNER, source: files[0], suite, command: [SQL_RUNNER] }];
-    return files.map((name) => sqlJob(name, suite));
+function sqlJobs(suite, files = filesIn('tests/sql', '.sql')) {
+    if (process.env.QUEEN_TEST_DATABASE_URL && files.length > 0) {
+        return [{ name: SQL_RUNNER, source: files.find((file) => QUICK_FILES.includes(file)), suite, command: [SQL_RUNNER, ...files] }];
+    }
+    return files.map((name) => ({ name, suite, command: [SQL_RUNNER, name], isSql: true }));
 }
 
 /**
- * @param {string} file the absolute path of a test in SQL or Node.js
+ * @param {string} wanted the absolute path of a test, or of a folder with tests at any depth
  * @returns {Job[]}
  */
-export function fileJobs(file) {
-    return file.endsWith('.sql') ? [sqlJob(path.relative('.', file), 'files')] : nodeJobs([file], 'files');
+export function fileJobs(wanted) {
+    if (/\.m?js$/.test(wanted)) return nodeJobs([wanted], 'files');
+    /** @type {(file: string) => boolean} */
+    const isWanted = (file) => `${path.resolve(file)}/`.startsWith(path.join(wanted, '/'));
+    const isFolder = fs.statSync(wanted).isDirectory();
+    const jobs = [
+        ...SUITES.unit('files').filter((job) => isWanted(String(job.source))),
+        ...sqlJobs('files', filesIn('tests/sql', '.sql').filter(isWanted)),
+        ...nodeJobs(isFolder ? testsIn(wanted) : [], 'files'),
+    ];
+    if (jobs.length === 0) throw new Error(`no tests in ${path.relative('.', wanted)}`);
+    return jobs;
 }
 
 /** @type {() => Job[]} */
@@ -142,7 +153,7 @@ export const SUITES = {
     'test-dashboard': (suite) => nodeJobs(testsIn('tests/dashboard'), suite),
     'test-deploy': (suite) => nodeJobs(testsIn('tests/deploy'), suite),
     'test-chaos': (suite) => nodeJobs(testsIn('tests/chaos'), suite),
-    'test-plans': (suite) => sqlJobs(suite).filter((job) => !job.isSql || MAIN_PLANS.includes(job.name)),
+    'test-plans': (suite) => sqlJobs(suite, MAIN_PLANS),
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.

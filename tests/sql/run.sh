@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs the SQL tests: pgTAP files against real PostgreSQL.
 #
-#   tests/sql/run.sh [file ...]        all *.sql here, or the named ones
+#   tests/sql/run.sh [path ...]        all tests, or these folders and files; a path starts here or in the current folder
 #   tests/sql/run.sh --prepare         makes a cluster and prints its folder; a run with that as QUEEN_TEST_SQL_CLUSTER starts from a copy
 #
 # QUEEN_TEST_DATABASE_URL: libpq conninfo (key=value words) of an EMPTY scratch database, as a superuser.
@@ -23,6 +23,15 @@ fi
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 sql=$here/../../sql
 private=
+
+if [ "${1:-}" != --prepare ]; then
+    [ $# -gt 0 ] || set -- .
+    for name; do
+        shift
+        [ -e "$here/$name" ] || name=$(realpath -e --relative-to="$here" -- "$name")
+        set -- "$@" "$name"
+    done
+fi
 
 stop_private() {
     [ -n "$private" ] || return 0
@@ -109,8 +118,5 @@ QUEEN_TEST_TEMPLATE=$(run_sql -At -c 'select quote_ident(current_database())')
 QUEEN_TEST_COPYING=$(run_sql -At -c "select 'strategy file_copy' where current_setting('server_version_num')::int >= 150000")
 export QUEEN_TEST_TEMPLATE QUEEN_TEST_COPYING
 
-cd "$here"
-if [ $# -eq 0 ]; then
-    set -- *.sql
-fi
-prove --failures --exec "$here/run.sh --one" "$@"
+cd "$here" # sessions.psql reads helpers.psql from the current folder
+prove --failures --recurse --ext .sql --exec "$here/run.sh --one" "$@"

@@ -6,7 +6,7 @@
 --             being drawn from needs at least 1.
 --             Only pushes and feeds raise the safe time mark above the clock, so it is compared
 --             with them only in a full search.
---             tests/sql/48_sequences.sql fails for a sequence that is missing here.
+--             tests/sql/storage/sequences.sql fails for a sequence that is missing here.
 -- Tables:     those named below (read)
 -- Locks:      none
 create or replace function queen.sequences_needed_v1(p_rows bigint)

@@ -1,4 +1,4 @@
-// The keeper's purges while a snapshot stays open. tests/sql/14_old_jobs.sql counts what the jobs themselves cost.
+// The keeper's purges while a snapshot stays open. tests/sql/jobs/old_jobs.sql counts what the jobs themselves cost.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hold } from '../../lib/hold.mjs';

@@ -1,4 +1,4 @@
-// A lease names its holder. tests/sql/49_lease_holders.sql has the bounds of the stored names.
+// A lease names its holder. tests/sql/workers/lease_holders.sql has the bounds of the stored names.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';

@@ -1,4 +1,4 @@
-// The backlog history in GET /api/v1/resources/activity. tests/sql/44_backlog_history.sql has the arithmetic.
+// The backlog history in GET /api/v1/resources/activity. tests/sql/status/backlog_history.sql has the arithmetic.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ageBacklog } from '../../lib/internals/series.mjs';

@@ -1,4 +1,4 @@
-// Which connections warm up, and that they serve whatever happens to the warm-up. tests/sql/10_warm_up.sql counts its plans.
+// Which connections warm up, and that they serve whatever happens to the warm-up. tests/sql/warm/warm_up.sql counts its plans.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blocked, hold } from '../../lib/hold.mjs';
