@@ -16,7 +16,7 @@ const OTHER = {
 };
 
 describe('configure', { concurrency: 8 }, () => {
-    const c = useQueen();
+    const c = useQueen({ defaultPause: true });
     const stored = async (queue) => (await c.queen.configure(queue)).options; // an empty merge changes nothing
 
     it('answers the queue and its effective options', async () => {

@@ -10,13 +10,13 @@ const env = { QUEEN_DEFAULT_RETRY_DELAY: String(HOUR) };
 const c = useQueen({ workers: 1, env });
 
 const delayOf = async (queue) => (await c.queen.get(`/api/v1/resources/queues/${queue}`)).json.options?.retryDelay;
-const exported = async (queue) => JSON.parse(await c.instance.queenctl('export', queue)).queues[queue];
+const exported = async (queue) => JSON.parse(await c.instance.queenctl('export', queue)).queues[queue].options ?? {};
 
 async function assertPausesForAnHour(queen, queue) {
     await (await queen.take(queue, ['m'])).ack([['m', 'failed']]);
-    const [{ state, retryAt }] = (await queen.get(`/api/v1/resources/queues/${queue}/why`)).json.partitions;
+    const [{ state, pausedUntil }] = (await queen.get(`/api/v1/resources/queues/${queue}/why`)).json.partitions;
     assert.equal(state, 'retry_pause');
-    assert.ok(Date.parse(retryAt) > Date.now() + HOUR / 2, retryAt);
+    assert.ok(Date.parse(pausedUntil) > Date.now() + HOUR / 2, pausedUntil);
 }
 
 describe('a queue gets it when it is created by', () => {
@@ -28,7 +28,7 @@ describe('a queue gets it when it is created by', () => {
         'a configure': (queue) => c.queen.configure(queue),
         'a configure with the profile jobs': (queue) => c.queen.configure(queue, { profile: 'jobs' }),
         'the keeper, for a push from SQL': async (queue) => {
-            await c.instance.psql(`select queen.push('${queue}', '1'::jsonb)`);
+            await c.instance.psql(`select queen.push('${queue}', 'p', '1'::jsonb)`);
             await until(() => delayOf(queue), 'the queue exists');
         },
     };

@@ -20,7 +20,7 @@ const RATE = { messages: 5, perSeconds: 60 };
 const admin = bearer(await sign({ role: 'admin', sub: 'ops' }));
 const service = bearer(await sign({ role: 'read-write', sub: 'shop' }));
 
-const c = useQueen({ workers: 1, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+const c = useQueen({ workers: 1, defaultPause: true, env: { JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
 
 /** @type {(queue: string, group?: string) => string} */
 const routeOf = (queue, group = 'billing') =>

@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { assertError, useQueen } from '../../lib/queen.mjs';
 import { bearer, SECRET, sign } from '../../lib/tokens.mjs';
 
-const c = useQueen({ workers: 2, env: {
+const c = useQueen({ workers: 2, defaultPause: true, env: {
     JWT_ENABLED: 'true', JWT_ALGORITHM: 'HS256', JWT_SECRET: SECRET, JWT_TENANT_CLAIM: 'tenant', QUEEN_ENCRYPTION_KEY: 'ab'.repeat(32),
 } });
 const hourly = (payload) => ({ everySeconds: 3600, payload });

@@ -137,7 +137,7 @@ describe('messages', { concurrency: 4 }, () => {
         assert.deepEqual(Object.keys(m), DETAIL_KEYS);
         assert.deepEqual([m.transactionId, m.data, m.status, m.isEncrypted, m.errorMessage, m.retryCount, m.segment],
             ['b/%ü', { t: 'b/%ü' }, 'processing', false, null, 0, { seq: 0, frameIdx: 1 }]);
-        assert.deepEqual(m.queueConfig, { leaseTime: 60, retryLimit: 3, retryDelay: 1000, ttl: 3600, priority: 0 });
+        assert.deepEqual(m.queueConfig, { leaseTime: 60, retryLimit: 3, retryDelay: 0, ttl: 3600, priority: 0 });
         assert.deepEqual(m.mode, { hasQueueMode: false, busGroupsCount: 1, type: 'bus' });
         assert.equal(m.consumerGroups.length, 1);
         assert.deepEqual(Object.keys(m.consumerGroups[0]), ['name', 'group', 'consumed', 'leaseExpiresAt']);

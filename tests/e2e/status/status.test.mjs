@@ -8,7 +8,7 @@ import { hasRolledUp } from '../../lib/internals/series.mjs';
 import { assertError, query, TIME, unique, until, useQueen } from '../../lib/queen.mjs';
 
 describe('status', { concurrency: 4 }, () => {
-    const c = useQueen({ workers: 2 });
+    const c = useQueen({ workers: 2, defaultPause: true });
     const get = async (target, parameters = {}) => {
         const answer = await c.queen.get(`${target}${query(parameters)}`);
         assert.equal(answer.status, 200, answer.text);
