@@ -59,6 +59,7 @@ help:
 	@echo "make test-release adds third-party clients, failover, packages, the latest release's manual, sanitized HTTP tests,"
 	@echo '                  other PostgreSQL versions, the container and systemd, in about 75 minutes; needs root'
 	@echo '  None runs soak, test-arm64, test-debian, fuzz or bench. tests/README.md lists these, and each part as a target.'
+	@echo 'make soak         the long forms of the tests, then random seeds, for 30 minutes in all; MINUTES=120 runs longer'
 	@echo 'make bench-smoke  a ten-second run, one line of figures; make bench: all scenarios, to docs/performance.md'
 	@echo 'make bench-guards bounds on the statements and rows of whole loads, for an idle machine'
 	@echo 'make all          build only; V=1 shows every command'

@@ -1,10 +1,7 @@
-# The long forms of the tests (tests/lib/soak.mjs), and then the model test at length. That starts from a new seed and prints it; QUEEN_TEST_SEED repeats a run.
-# A repeat may take other steps, so a failure shows its whole history.
-# SHORT=1 runs three of the long forms, and three walks from a fixed seed.
-SOAK_TESTS := $(if $(SHORT),tests/e2e/transaction/transaction_failures.test.mjs tests/e2e/pop/long_poll.test.mjs tests/deploy/privileges.test.mjs,soak)
+# The long forms of the tests (tests/lib/soak.mjs), and then random seeds (tests/pool/soak.mjs) until MINUTES have passed.
+# With the variables that repeat one walk, the long forms would skip their checks that every case was met.
+# A repeat may take other steps, so a failure shows its whole history. The long form of a model may outlast the pool's usual limit.
 .PHONY: soak
 soak: all test-tools
-	QUEEN_TEST_SOAK=1 $(POOL) $(SOAK_TESTS)
-	$(CONTAINED) QUEEN_TEST_SEED=$${QUEEN_TEST_SEED:-$(if $(SHORT),100,$$(date +%s))} QUEEN_TEST_WALKS=$${QUEEN_TEST_WALKS:-$(if $(SHORT),3,120)} \
-	    QUEEN_TEST_STEPS=$${QUEEN_TEST_STEPS:-$(if $(SHORT),200,1000)} QUEEN_TEST_HISTORY=$${QUEEN_TEST_HISTORY:-3000} \
-	    node --test --test-reporter=spec tests/e2e/system/*_model.test.mjs
+	@unset QUEEN_TEST_SEED QUEEN_TEST_WALKS QUEEN_TEST_STEPS; QUEEN_TEST_JOB_SECONDS=$${QUEEN_TEST_JOB_SECONDS:-1800} \
+	    QUEEN_TEST_SOAK=1 QUEEN_TEST_HISTORY=Infinity QUEEN_TEST_SOAK_MINUTES='$(MINUTES)' $(POOL) soak

@@ -23,6 +23,7 @@ import { useScratch } from './scratch.mjs';
  * @property {string} [source] the file by which quick.txt selects it, if that is not its name
  * @property {boolean} [installs] it downloads or builds what it tests
  * @property {boolean} [showsOutput] also when it passes
+ * @property {boolean} [isSeed] a random seed of make soak: its end is always printed, and its whole output if it fails
  * @property {() => void} [passed]
  *
  * @typedef {import('./command.mjs').Outcome & {job: Job, isSecondRun: boolean}} Result
@@ -59,17 +60,20 @@ class Pool {
     #builds;
     #waiting;
     #finished;
+    #further;
 
     /**
      * @param {Job[]} jobs
      * @param {Finished} finished
+     * @param {Iterator<Job>} [further]
      */
-    constructor(jobs, finished) {
+    constructor(jobs, finished, further) {
         this.#builds = [...new Set(jobs.flatMap((job) => job.needs ?? []))];
         const all = [...new Set([...this.#builds, ...jobs])];
         const tests = inStartOrder(all.filter((job) => !job.background));
         this.#waiting = new Set([...all.filter((job) => job.background), ...tests]);
         this.#finished = finished;
+        this.#further = further;
         setMaxListeners(0, this.#interruption.signal);
     }
 
@@ -119,12 +123,18 @@ class Pool {
             if (job.background ? running.length < CORES : this.#capacity.admits(running.length)) this.#start(job);
             else if (!job.background) return;
         }
+        while (this.#further && this.#waiting.size === 0 && this.#capacity.admits(this.#running.size)) {
+            const { done, value } = this.#further.next();
+            if (done) this.#further = undefined;
+            else this.#start(value);
+        }
     }
 
     /** @returns {Promise<boolean>} false if a signal ended it early */
     async run() {
         const interrupt = () => {
             this.#waiting.clear();
+            this.#further = undefined;
             this.#interruption.abort();
         };
         const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
@@ -150,11 +160,12 @@ class Pool {
  * Runs every job, whatever fails. Second runs come last, one at a time.
  * @param {Job[]} jobs
  * @param {Finished} finished called after each run
+ * @param {Iterator<Job>} [further] tests that start after the jobs. The pool takes each one at the moment when it can start it.
  * @returns {Promise<boolean>} false if a signal ended the run early
  */
-export function runJobs(jobs, finished) {
+export function runJobs(jobs, finished, further) {
     prepareEnvironment();
     buildContain();
     const removeScratch = useScratch();
-    return new Pool(jobs, finished).run().finally(removeScratch);
+    return new Pool(jobs, finished, further).run().finally(removeScratch);
 }

@@ -157,8 +157,7 @@ export const SUITES = {
     'bench-smoke': (suite) => [...nodeJobs(testsIn('tests/bench').filter((file) => !file.startsWith(GUARDS)), suite), { ...SMOKE_RUN, suite }],
     'bench-guards': (suite) => nodeJobs(testsIn(GUARDS), suite),
     // The tests that have a long form.
-    'soak': (suite) => [
-        ...nodeJobs(['tests/e2e', 'tests/deploy', 'tests/chaos'].flatMap(testsIn).filter((file) => mentions(file, /lib\/(soak|model\/runs)\.mjs/)), suite),
-        ...['unit', 'unit-sanitize', 'test-sql'].flatMap((name) => SUITES[name](suite)),
-    ],
+    'soak': (suite) => ['unit', 'unit-sanitize', 'test-sql', 'test-e2e', 'test-instances', 'libraries', 'test-deploy', 'test-chaos']
+        .flatMap((name) => SUITES[name](suite))
+        .filter((job) => job.name === SQL_RUNNER || mentions(job.source ?? job.name, /lib\/(soak|model\/runs)\.mjs'|\/soak\.h"|pg_temp\.sized\(/)),
 };

@@ -51,7 +51,7 @@ describe('the queue model with consumers that seldom ack', () => {
         steadyClock: true, // a verdict compares the times of two events, which a step could swap
     };
 
-    it('agrees with the server about reprieves', () => withTwoHosts(COMMON_SETTINGS, async (hosts) => {
+    it('agrees with the server about reprieves', { skip: FIRST_SEED !== 1 && 'it has fixed seeds' }, () => withTwoHosts(COMMON_SETTINGS, async (hosts) => {
         const counts = {};
         count(counts, await runWalks(hosts, [1, 3], IS_QUICK ? 190 : 380, CRASHES)); // each seed has a tenant with maxDeliveries 2
         assert.ok(counts['maxDeliveries: message reprieved'] > 0);
