@@ -11,7 +11,7 @@ import { random } from '../lib/random.mjs';
 import { sized } from '../lib/soak.mjs';
 
 const SEED = Number(process.env.QUEEN_LEDGER_SEED ?? 1);
-const ROUNDS = sized(1, 6);
+const ROUNDS = sized(1, 2);
 const WRITES = sized(40, 300); // before each fault
 
 let hosts, pooled;

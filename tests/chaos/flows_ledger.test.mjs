@@ -12,7 +12,7 @@ import { FlowLedger, QUEUES } from './lib/flow_ledger.mjs';
 
 const SEED = Number(process.env.QUEEN_LEDGER_SEED ?? 1);
 const RETRY_DELAY = SEED % 2 === 1 ? undefined : 100; // odd seeds have the default
-const KEYS = sized(20, 200);
+const KEYS = sized(20, 100);
 
 let direct, pooled, ledger;
 

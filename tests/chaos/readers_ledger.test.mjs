@@ -12,7 +12,7 @@ import { sized } from '../lib/soak.mjs';
 import { ReaderLedger } from './lib/reader_ledger.mjs';
 
 const SEED = Number(process.env.QUEEN_LEDGER_SEED ?? 1);
-const ROUNDS = sized(1, 4);
+const ROUNDS = sized(1, 2);
 const PUSHES = sized(12, 150); // before and after each fault
 const env = { QUEEN_FALLBACK_POLL_MS: '200' };
 

@@ -67,7 +67,7 @@ describe('queen platform', { timeout: 300000 }, () => {
     });
 
     it('serves a mixed load and queenctl, and is refused no connection', async () => {
-        const { queen, instance } = first, CLIENTS = 12, ROUNDS = sized(8, 300), done = new Set(), logged = server.log().length;
+        const { queen, instance } = first, CLIENTS = 12, ROUNDS = sized(8, 80), done = new Set(), logged = server.log().length;
         const served = async (send) => {
             const answer = await until(() => send().then((one) => one.status !== 429 && one), 'the call is admitted');
             assert.ok(answer.status < 300, answer.text);

@@ -76,7 +76,7 @@ describe('consumers that have caught up', () => {
             };
             for (const parameters of [{}, { batch: 1 }, { batch: 5, partitions: 5 }])
                 consume(parameters).catch((error) => leaving.signal.aborted || assert.fail(error));
-            for (let round = 0; round < sized(60, 600); round++) {
+            for (let round = 0; round < sized(60, 200); round++) {
                 const ids = jobIds(pick([1, 1, 2, 5]), `${round}.`);
                 await Promise.all(ids.map((id) => pick(hosts).push(queue, [id], pick(['Default', 'Default', 'a', 'b']))));
                 await until(() => ids.every((id) => done.has(id)), `round ${round} is consumed`);

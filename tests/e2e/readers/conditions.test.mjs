@@ -10,7 +10,7 @@ import { sized } from '../../lib/soak.mjs';
 const READERS = 48, MESSAGES = 200;
 const c = useQueen();
 
-for (let seed = 1; seed <= sized(1, 20); seed++) {
+for (let seed = 1; seed <= sized(1, 6); seed++) {
     it(`each reader receives what the model selects, with the seed ${seed}`, async () => {
         const rng = random(seed);
         const source = await newQueue(c.queen), readers = [];

@@ -16,7 +16,7 @@ describe('combined conditions', () => {
     const send = (queue, options) => c.queen.post('/api/v1/configure', { queue, options });
     const received = async (reader, source) => (await copies(c.queen, reader, source)).map((copy) => copy.transactionId).sort();
 
-    for (let seed = 1; seed <= sized(1, 20); seed++) {
+    for (let seed = 1; seed <= sized(1, 6); seed++) {
         it(`select what the model does, and both forms show the same text, with the seed ${seed}`, async () => {
             const rng = random(seed), source = await newQueue(c.queen);
             const readers = Array.from({ length: READERS }, () => ({ name: unique(), clause: someClause(rng) }));

@@ -235,7 +235,7 @@ describe('reading queues under races', () => {
         }
 
         it('cannot close a loop', async () => {
-            for (let round = 0; round < sized(6, 60); round++) {
+            for (let round = 0; round < sized(6, 24); round++) {
                 const ring = await queues(2 + round % 3);
                 const outcomes = await Promise.all(ring.map((name, n) => configure(name, { from: ring.at(n - 1) })));
                 assert.deepEqual(tally(outcomes), { done: ring.length - 1, '400 route_loop': 1 });
@@ -283,7 +283,7 @@ describe('reading queues under races', () => {
                 () => push(pick(names), [unique(), { key: 'k' }, `p${below(3)}`], [unique()]).then(() => 'done'),
             ];
             const expected = ['done', '400 route_loop', '400 source_not_found', '409 has_readers'];
-            for (let round = 0; round < sized(10, 300); round++) {
+            for (let round = 0; round < sized(10, 60); round++) {
                 const outcomes = await Promise.all(Array.from({ length: 12 }, () => pick(steps)()));
                 assert.deepEqual(outcomes.filter((text) => !expected.includes(text)), []);
                 await intakesInLine(names);

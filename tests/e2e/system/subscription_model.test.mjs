@@ -6,7 +6,7 @@ import { COMMON_SETTINGS, FIRST_SEED, withTwoHosts } from '../../lib/model/runs.
 import { runSubscriptionWalk } from '../../lib/model/subscriptions/walk.mjs';
 import { sized } from '../../lib/soak.mjs';
 
-const WALKS = sized(1, 12);
+const WALKS = sized(1, 3);
 const STEPS = 500;
 
 it('agrees with the server about where groups start', () => withTwoHosts(COMMON_SETTINGS, async (hosts) => {

@@ -21,6 +21,8 @@ export const FIRST_SEED = Number(process.env.QUEEN_TEST_SEED ?? 1);
 export const WALKS = Number(process.env.QUEEN_TEST_WALKS ?? FULL_WALKS);
 export const STEPS = Number(process.env.QUEEN_TEST_STEPS ?? (IS_QUICK ? 400 : FULL_STEPS));
 export const WALKS_PER_DATABASE = 10;
+// A variant of the queue model adds few cases, so it takes only this many of the seeds of each of the settings.
+export const VARIANT_WALKS = process.env.QUEEN_TEST_WALKS ? Infinity : 2;
 // The first twelve seeds meet every case, or nearly so for jobs. Other seeds need more walks to be sure of the rare ones.
 export const IS_FULL = STEPS >= FULL_STEPS && WALKS >= (FIRST_SEED === 1 ? 1 : 8) * FULL_WALKS;
 
