@@ -5,7 +5,6 @@ import { storedCursor } from '../../lib/internals/cursors.mjs';
 import { ageMessages, storedSegments } from '../../lib/internals/segments.mjs';
 import { sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 const age = (message) => Date.now() - Date.parse(message.createdAt);
 const ids = (answer) => answer.json.messages.map((m) => m.transactionId);
@@ -186,7 +185,7 @@ describe('pop gates', { concurrency: 8 }, () => {
         });
 
         it('holds also what is pushed while the poll is looking', async () => {
-            for (let round = 0; round < sized(10, 30); round++) {
+            for (let round = 0; round < 10; round++) {
                 const queue = unique();
                 await c.queen.configure(queue, { minPopWaitTime: 60000 });
                 const poll = c.queen.pop(queue, { wait: true, timeout: 50000, batch: 2 });

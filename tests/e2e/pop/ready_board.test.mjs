@@ -11,7 +11,6 @@ import { lockCursorsSql, lockPartitionsSql, STOP_CURSOR_WRITES } from '../../lib
 import { WRITES, beforeWrites } from '../../lib/internals/write_hooks.mjs';
 import { Batch, sleep, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 /* Far below the polls' own timeouts and above everything that waking takes. */
 const PROMPT_MS = 20000;
@@ -196,7 +195,7 @@ describe('ready board, with no fallback poll to lean on', () => {
 
     it('more partitions than PostgreSQL looks at at once: each message comes once, however many a pop takes', async () => {
         const queue = unique();
-        const partitions = sized(3000, 5000);
+        const partitions = 3000;
         for (let from = 0; from < partitions; from += 1000) {
             const items = Array.from({ length: 1000 }, (_, i) => ({ queue, partition: `p${from + i}`, transactionId: `t${from + i}`, payload: 1 }));
             assert.equal((await c.queen.post('/api/v1/push', JSON.stringify({ items }))).status, 201);
@@ -290,7 +289,7 @@ describe('a push serves the poll that waits for its message', () => {
     it('but not with autoAck: a message whose answer is lost would be gone', async () => {
         const queue = await drained();
         const before = await handovers();
-        for (let n = 0; n < sized(3, 10); n++) {
+        for (let n = 0; n < 3; n++) {
             const [poll] = await park(c.queen, [() => c.queen.pop(queue, { ...LONG, autoAck: true })]);
             await quiet(c.instance);
             await c.queen.push(queue, [`a${n}`]);

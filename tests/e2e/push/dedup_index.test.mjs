@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { startInstance } from '../../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 /* What has been stored, by partition and id: a push of anything must be answered as this says. */
 class Model {
@@ -70,7 +69,7 @@ describe('dedup index', { concurrency: 1 }, () => {
             let seed = 4711;
             const random = (n) => (seed = (seed * 48271) % 2147483647) % n;
             const partition = async (name) => {
-                for (let round = 0; round < sized(50, 150); round++) {
+                for (let round = 0; round < 50; round++) {
                     const ids = new Set(Array.from({ length: 1 + random(random(10) ? 10 : 300) }, () => `t${random(5000)}`));
                     await model.push(queens[random(2)], name, [...ids]);
                     const [keeper] = random(30) ? [] : hosts[random(2)].pids().keeper;

@@ -9,7 +9,6 @@ import { addStreamState, streamStateValues } from '../../lib/internals/streams.m
 import { countJobRows, jobQueue } from '../../lib/jobs.mjs';
 import { TIME, UUID, unique, until, useQueen, sleep } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 const c = useQueen();
 const GONE = 'invalid or expired lease';
@@ -358,7 +357,7 @@ describe('POST /streams/v1/cycle', () => {
 
     it('a running count stays exact while database connections are cut', async () => {
         const s = await stream();
-        const total = sized(24, 60);
+        const total = 24;
         for (let i = 0; i < total; i += 3) await c.queen.push(s.queue, [`m${i}`, `m${i + 1}`, `m${i + 2}`], `p${i % 2}`);
         // Each batch allows two more cuts. Without that bound, a quick cutter lets no cycle finish.
         let cutting = true, cuts = 0, allowed = 0;

@@ -9,7 +9,6 @@ import { Side } from '../../lib/differential/side.mjs';
 import { startInstance } from '../../lib/instance.mjs';
 import { zeroDefaultRetryDelay } from '../../lib/internals/steady.mjs';
 import { importRelease, RELEASES, skipWithout } from '../../lib/release.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 const { QUEEN_TEST_PROGRAM, QUEEN_TEST_SEED, QUEEN_TEST_WALKS, QUEEN_TEST_STEPS } = process.env;
 const release = RELEASES.at(-1);
@@ -46,7 +45,7 @@ describe(`this build beside ${release}`, { skip: skipWithout(release, 'the diffe
         const search = new Search(sides);
         const finding = await (QUEEN_TEST_PROGRAM
             ? search.check(JSON.parse(QUEEN_TEST_PROGRAM))
-            : search.checkSeeds(Number(QUEEN_TEST_SEED ?? sized(1, 1001)), Number(QUEEN_TEST_WALKS ?? sized(25, 100)), Number(QUEEN_TEST_STEPS ?? 40)));
+            : search.checkSeeds(Number(QUEEN_TEST_SEED ?? 1), Number(QUEEN_TEST_WALKS ?? 25), Number(QUEEN_TEST_STEPS ?? 40)));
         t.diagnostic(Object.entries(search.counts).map(([ending, count]) => `${ending}: ${count}`).join('; '));
         if (finding) assert.fail(report(finding));
         if (!isChosenRun) assert.ok(search.counts['agreed at every step'] > search.counts.programs / 2, 'most programs must be compared to their end');

@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { checkout, startInstance } from '../../lib/instance.mjs';
 import { Queen, unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { SOAK } from '../../lib/soak.mjs';
+import { sized, SOAK } from '../../lib/soak.mjs';
 
 const e2e = path.join(checkout, 'tests/e2e');
 const topics = (pattern) => ['ack', 'pop'].flatMap((folder) => readdirSync(path.join(e2e, folder)).filter((f) => pattern.test(f)).map((f) => path.join(e2e, folder, f)));
@@ -47,13 +47,11 @@ async function withInstance(settings, fn) {
 // Two at a time: each has an instance of its own, and mostly waits.
 describe('settings', { concurrency: 2 }, () => {
     // The topics' own run has all accelerators on. The mixtures are for make soak.
-    const combinations = [{ workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0' } }];
-    if (SOAK) {
-        combinations.push(
-            { workers: 2, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '1' } },
-            { workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } },
-            { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } });
-    }
+    const combinations = sized([{ workers: 1, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '0', QUEEN_READY_BOARD: '0' } }], [
+        { workers: 2, env: { QUEEN_ACK_REGISTRY: '0', QUEEN_ACK_FUSION: '1' } },
+        { workers: 2, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '0' } },
+        { workers: 3, env: { QUEEN_ACK_REGISTRY: '1', QUEEN_ACK_FUSION: '1' } },
+    ]);
     for (const settings of combinations) {
         it(`acks answer the same with ${settings.workers} workers and ${JSON.stringify(settings.env)}`, { timeout: 600000 }, async () => {
             await withInstance(settings, async (instance) => {

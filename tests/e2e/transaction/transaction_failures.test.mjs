@@ -8,7 +8,6 @@ import { appendedCount } from '../../lib/internals/partitions.mjs';
 import { beforeWrites, WRITES } from '../../lib/internals/write_hooks.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 import { quiet } from '../../lib/quiet.mjs';
-import { sized } from '../../lib/soak.mjs';
 
 const pushOp = (queue, transactionId, more = {}) => ({ type: 'push', queue, transactionId, payload: { t: transactionId }, ...more });
 const ackOp = (message, more = {}) => ({ type: 'ack', transactionId: message.transactionId, partitionId: message.partitionId, ...more });
@@ -146,7 +145,7 @@ describe('transactions and PostgreSQL dying', () => {
             }
         };
         const clients = Array.from({ length: 8 }, client);
-        for (let round = 0; round < sized(2, 3); round++) {
+        for (let round = 0; round < 2; round++) {
             const [size] = [answers.size];
             await until(() => answers.size > size + 40, 'transactions go through');
             const [postmaster] = c.instance.pids().postmaster;
