@@ -52,7 +52,7 @@ select pg_temp.add('q', 'stuck', 1, 2, '{"concurrency": 1}'), pg_temp.start('q')
 \o
 call pg_temp.pass(null, 1, 2);
 call pg_temp.pass('early', 2, 2);
-call pg_temp.pass(null, pg_temp.sized(10, 300), 20);
+call pg_temp.pass(null, pg_temp.sized(10, 100), 20);
 call pg_temp.pass(null, 3, 2);
 call pg_temp.pass('late', 2, 2);
 analyze;

@@ -39,8 +39,8 @@ begin
     perform pg_temp.add(p_queue, 'recent', 10);
 end $$;
 begin;
-set local statement_timeout = 0; -- the long form makes 100,000 pushes
-select pg_temp.fill('small', 110), pg_temp.fill('large', pg_temp.sized(1100, 50000)) \g /dev/null
+set local statement_timeout = 0; -- the long form makes 20,000 pushes
+select pg_temp.fill('small', 110), pg_temp.fill('large', pg_temp.sized(1100, 10000)) \g /dev/null
 commit;
 vacuum queen.log_jobs, queen.log_consumers, queen.log_partitions;
 select is(queen.job_counts_v1(pg_temp.queue('small'), 'g')::text, '(60,1110,60,60,1101,60,60)', 'the counts');

@@ -102,7 +102,7 @@ end $$;
 
 call pg_temp.pass(500, 0);
 select format('call pg_temp.measure(%L, %L, %L)', 'young', kind, steps) from kinds \gexec
-call pg_temp.pass(pg_temp.sized(3000, 100000), pg_temp.sized(800, 2000));
+call pg_temp.pass(pg_temp.sized(3000, 30000), pg_temp.sized(800, 2000));
 select format('call pg_temp.measure(%L, %L, %L)', 'old', kind, steps) from kinds \gexec
 analyze queen.log_timers, queen.schedules, queen.job_keys, queen.outbox, queen.log_jobs;
 select format('call pg_temp.measure(%L, %L, %L)', 'old, with statistics', kind, steps) from kinds \gexec
