@@ -23,7 +23,7 @@ enum {
 #define SERVER_AND_BACKEND                                                                         \
     "(extract(epoch from pg_postmaster_start_time()) * 1000000)::int8, pg_backend_pid()"
 
-#define STANDARD_RETRY_DELAY_MS 1000 /* what queue_options_v1 has without a setting */
+#define STANDARD_RETRY_DELAY_MS 1000 /* of retry_delay_default_v1 without a setting */
 
 static const struct settings *queue_defaults;
 static const struct settings *stored_defaults;

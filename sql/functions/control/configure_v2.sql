@@ -78,8 +78,8 @@ begin
     -- 2. Create the queue if it is missing, and lock its row. The loop repeats if the queue was
     -- deleted between the two statements.
     while v_old is null loop
-        insert into queen.queues (id, name, namespace, task, lease_time)
-        values (queen.uuid_v7_v1(), p_queue, '', '', 300)
+        insert into queen.queues (id, name, namespace, task, lease_time, retry_delay)
+        values (queen.uuid_v7_v1(), p_queue, '', '', 300, queen.retry_delay_default_v1())
         on conflict (name)
         do nothing;
         v_is_new := found;

@@ -25,9 +25,7 @@ begin
                case when position('.' in n.name) = 0 then queen.name_plain_v1(n.name)
                     else queen.queue_default_label_v1(n.name, 'namespace') end,
                queen.queue_default_label_v1(n.name, 'task'),
-               nullif(p_adoptable, false), true,
-               (select spec.default_value::int from queen.queue_options_v1() as spec
-                where spec.col = 'retry_delay')
+               nullif(p_adoptable, false), true, queen.retry_delay_default_v1()
         from (select distinct u.name from unnest(p_names) as u (name)) as n
         where n.name <> ''
           and (select true from queen.queues q where q.name = n.name) is null

@@ -4,8 +4,8 @@
 --             option, col    its name on the wire, and its column of queues
 --             type           integer, boolean, string, choice (one of choices), rate, object or
 --                            sources. A trigger checks the members of an object, and the form has no field for it.
---             default_value  what is stored when nobody sets it, also by the calling host's
---                            settings. An option with null is reported only when set.
+--             default_value  what is stored when nobody sets it; that of retryDelay depends on
+--                            the host. An option with null is reported only when set.
 --             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
 --             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
 --             refuse         an integer outside its range is an error; otherwise it is moved into the range
@@ -25,9 +25,10 @@ returns table (option text, col text, type text, default_value jsonb, unset_valu
 language sql stable
 as $$
     select o ->> 'option', o ->> 'col', o ->> 'type',
-           coalesce(
-               case when o ? 'host_default' then queen.host_default_v1(o ->> 'col')::jsonb end,
-               o -> 'default', 'null'),
+           case o ->> 'col'
+               when 'retry_delay' then to_jsonb(queen.retry_delay_default_v1())
+               else coalesce(o -> 'default', 'null')
+           end,
            o -> 'unset',
            (o ->> 'low')::bigint, coalesce((o ->> 'high')::bigint, case when o ? 'low' then 2147483647 end),
            o ->> 'unit', o ? 'refuse', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
@@ -78,7 +79,7 @@ as $$
          "type": "choice", "unset": "batch", "choices": ["batch", "message"],
          "description": "retryLimit counts the failures of a whole batch, or those of each message."},
         {"option": "retryDelay", "col": "retry_delay", "section": "Failures", "per_group": true,
-         "type": "integer", "default": 1000, "host_default": true, "low": 0, "unit": "milliseconds",
+         "type": "integer", "low": 0, "unit": "milliseconds",
          "description": "A partition waits this long after a failure."},
         {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures", "per_group": true,
          "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true,

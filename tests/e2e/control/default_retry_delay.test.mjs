@@ -60,6 +60,13 @@ it("a queue's own value wins, also the usual 1000, until it is reset", async () 
     }
 });
 
+it('the audit log does not name it as a change of a new queue', async () => {
+    const queue = unique();
+    await c.queen.configure(queue, { retryLimit: 5 });
+    const line = await until(() => c.instance.log('worker').split('\n').find((text) => text.includes(queue)), 'the line');
+    assert.match(line, /changes="retryLimit"/);
+});
+
 it("the dashboard's form shows it as the default", async () => {
     const { options } = (await c.queen.get('/api/v1/resources/queue-options')).json;
     assert.equal(options.find(({ name }) => name === 'retryDelay').default, HOUR);

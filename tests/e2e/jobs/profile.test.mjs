@@ -13,7 +13,7 @@ const storedOn = (c) => async (queue) => (await c.queen.get(`/api/v1/resources/q
 const assertHas = (options, wanted) => assert.deepEqual(options, { ...options, ...wanted });
 
 describe('the profile jobs', { concurrency: true }, () => {
-    const c = useQueen(), stored = storedOn(c);
+    const c = useQueen({ defaultPause: true }), stored = storedOn(c);
     const set = async (queue, options, rest) => (await c.queen.configure(queue, options, rest)).options;
 
     it('shows its values in the answers, and none restores the usual ones', async () => {
