@@ -6,7 +6,7 @@
 --             that of the profile.
 create or replace function queen.configure_meant_v1(p_options jsonb, p_profile text)
 returns jsonb
-language sql immutable
+language sql stable
 as $$
     select p_options
         - array(

@@ -12,7 +12,10 @@ returns table (option text, stored jsonb, wanted jsonb, is_overridden boolean)
 language sql stable
 as $$
     select o.option, v.stored, p_new -> o.option,
-           p_last is not null and v.stored <> coalesce(p_last -> o.option, v.standard)
+           p_last is not null
+               and v.stored <> coalesce(p_last -> o.option, v.standard)
+               -- The queue may be older than the host's QUEEN_DEFAULT_RETRY_DELAY.
+               and (p_last ? o.option or o.option <> 'retryDelay' or v.stored <> '1000')
     from queen.queue_options_v1() as o,
          to_jsonb(p_queue) as q (columns),
          lateral (

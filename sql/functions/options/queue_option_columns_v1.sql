@@ -1,6 +1,7 @@
 -- queue_option_columns_v1: an object with each option's column of queues, in the order of the form.
 --
--- Algorithm:  it is immutable, so a statement computes it once, when it is planned.
+-- Algorithm:  it is immutable, so a statement computes it once, when it is planned. It reads
+--             nothing that depends on the host.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_option_columns_v1()

@@ -93,6 +93,15 @@ describe('other hosts', () => {
         assert.equal(await delayOf(theirs), 1000);
     });
 
+    it("a task's definition can set it for a queue from before the setting, but not over an operator's value", async () => {
+        const [untouched, changed] = [unique(), unique()];
+        const define = (queen, options) => queen.post('/api/v1/definitions', { queues: { [untouched]: { options }, [changed]: { options } } });
+        await define(plain, { retryLimit: 5 });
+        await plain.configure(changed, { retryDelay: 7 });
+        await define(c.queen, { retryLimit: 5, retryDelay: 30000 });
+        assert.deepEqual([await delayOf(untouched), await delayOf(changed)], [30000, 7]);
+    });
+
     it('one behind a transaction pooler has it too', async () => {
         const queue = unique();
         await pooled.queen.push(queue, ['m']);
