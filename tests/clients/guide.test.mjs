@@ -37,7 +37,7 @@ for (const [language, { install, interpreter, extension, callTest }] of Object.e
         [project, program, postgres] = [await install(), await interpreter(), await startPostgres()];
         url = quoted(/`QUEEN_DATABASE_URL=(.+?)`/).replace('HOST', `127.0.0.1:${postgres.port}`);
         for (const sql of ['create role shop login', 'create database shop owner shop', role.text]) await postgres.psql(sql);
-        context.instance = await startInstance({ workers: 1, env: { QUEEN_DATABASE_URL: url, JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
+        context.instance = await startInstance({ workers: 1, defaultPause: true, env: { QUEEN_DATABASE_URL: url, JWT_ENABLED: 'true', JWT_SECRET: SECRET } });
         queen = new Queen(context.instance);
         const token = await sign({ sub: 'shop', role: quoted(/needs the role `(.+?)`/) });
         env = { QUEEN_URL: context.instance.url, QUEEN_TOKEN: token, QUEENCTL_URL: undefined, PYTHONUNBUFFERED: '1',
