@@ -8,6 +8,8 @@
 #include <strings.h>
 
 static struct buf caller; /* header lines, or empty */
+static size_t writes;     /* of all clients, under way */
+static bool finishing;
 
 void client_set_caller(const char *token, const char *tenant, const char *headers)
 {
@@ -39,6 +41,8 @@ static void client_begin(struct client *c, const char *method, struct slice targ
     }
     BUF_PUT_LITERAL(out, "\r\n");
     c->busy = true;
+    c->writing = strcmp(method, "GET") != 0 && !c->polls;
+    writes += c->writing;
     c->started_us = due_us != 0 ? due_us : clock_mono_us();
 }
 
@@ -58,9 +62,23 @@ void client_send_file(struct client *c, const char *method, struct slice target,
     connection_flush(&c->connection);
 }
 
+static void client_end(struct client *c)
+{
+    if (c->writing && --writes == 0 && finishing)
+        loop_stop(c->connection.loop);
+    c->busy = c->writing = false;
+}
+
+void client_finish_writes(struct loop *loop)
+{
+    finishing = true;
+    while (writes > 0) /* an answer in the loop's last round may have started another */
+        loop_run(loop);
+}
+
 void client_abandon(struct client *c)
 {
-    c->busy = false;
+    client_end(c);
     connection_close(&c->connection);
 }
 
@@ -140,7 +158,7 @@ static void client_received(struct connection *connection)
         if (in->n - at < size)
             return;
     }
-    c->busy = false;
+    client_end(c);
     c->retry_after = status == 429 && client_header(in->p, end + 2, "retry-after") != NULL;
     struct buf whole = *in; /* the callback may send again, which must not touch this answer */
     *in = (struct buf){0};
@@ -159,7 +177,7 @@ static void client_broken(struct connection *connection)
 {
     struct client *c = connection->owner;
     bool busy = c->busy;
-    c->busy = false;
+    client_end(c);
     if (busy)
         c->answered(c, 0, (struct slice){0});
 }

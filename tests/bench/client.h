@@ -7,6 +7,8 @@
 struct client {
     struct connection connection;
     bool busy;
+    bool polls;          /* the owner sets it for a POST that only waits for messages */
+    bool writing;        /* the request under way is neither that nor a GET */
     bool retry_after;    /* the answer is a 429 with that header */
     uint64_t started_us; /* when the request was due (open loop) or sent */
     /* The whole answer is there; body is valid during the call. status 0: the connection broke. */
@@ -29,5 +31,7 @@ void client_send_file(struct client *c, const char *method, struct slice target,
                       struct file_range body, uint64_t due_us);
 /* Gives up the request and closes the connection; answered() is not called. */
 void client_abandon(struct client *c);
+/* Runs the loop until no client is writing, so that the server stores nothing after the run. */
+void client_finish_writes(struct loop *loop);
 
 #endif

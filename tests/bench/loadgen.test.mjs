@@ -50,8 +50,31 @@ test('refused, failed and cut-off requests are errors, and their messages are no
     }, { connections: 1, messages: 5, seconds: 1 });
     const failed = [3, 5, 7].reduce((sum, digit) => sum + Math.ceil((requests - digit) / 10), 0);
     assert.ok(requests > 10);
-    assert.ok(Math.abs(load.loadgen.errors - failed) <= 1, `${load.loadgen.errors} errors, ${failed} made`);
-    assert.ok(Math.abs(load.loadgen.pushed - 5 * (requests - failed)) <= 5, `${load.loadgen.pushed} messages of ${requests} requests`);
+    assert.deepEqual([load.loadgen.errors, load.loadgen.pushed], [failed, 5 * (requests - failed)]);
+});
+
+/* Longer than the runs that use it. A later answer could not fail their tests. */
+const AFTER_THE_END_MS = 1500;
+
+test('a run waits for its last pushes and counts them, but leaves its parked polls', async () => {
+    let pushes = 0;
+    const { load } = await against((n, response, items, { method }) => {
+        if (method === 'GET') return;
+        pushes++;
+        setTimeout(() => stored(response, items), AFTER_THE_END_MS);
+    }, { scenario: 'cycle', connections: 7, messages: 3, seconds: 1 });
+    assert.deepEqual([pushes, load.loadgen.pushed, load.push], [7, 21, undefined]);
+});
+
+test('a run waits for its last transactions, and counts their pushes and acks', async () => {
+    const popped = JSON.stringify({ messages: [{ transactionId: 'a', data: { t: 1, f: '' }, partitionId: 'p', leaseId: 'l' }] });
+    let transactions = 0;
+    const { load } = await against((n, response, items, { method }) => {
+        if (method === 'GET') return response.end(popped);
+        transactions++;
+        setTimeout(() => response.end('{"success":true}'), AFTER_THE_END_MS);
+    }, { scenario: 'step', connections: 7, batch: 1, seconds: 1 });
+    assert.deepEqual([load.loadgen.pushed, load.loadgen.acked], [transactions, transactions]);
 });
 
 test('a run with --expect ends with exactly that many messages', async () => {
@@ -75,7 +98,7 @@ test('an SQS send counts only if every entry was stored, and carries the given h
     }, { scenario: 'sqs-send', headers: 'Authorization: signed\r\n', connections: 1, messages: 10, seconds: 2 });
     assert.deepEqual([...seen], ['AmazonSQS.SendMessageBatch,signed,100']);
     assert.equal(load.loadgen.errors, 1);
-    assert.ok([1, 2].includes(requests - load.loadgen.pushed / 10), `${load.loadgen.pushed} messages of ${requests} requests`);
+    assert.equal(load.loadgen.pushed, 10 * (requests - 1));
 });
 
 test('an early empty SQS receive and a failed delete are errors', async () => {
@@ -86,4 +109,9 @@ test('an early empty SQS receive and a failed delete are errors', async () => {
         response.end(JSON.stringify(answers[n]));
     }, { scenario: 'sqs-drain', connections: 1, batch: 10, expect: 2, seconds: 30 });
     assert.deepEqual([requests, load.loadgen.errors, load.loadgen.acked, handles.join('')], [5, 2, 2, 'abab']);
+});
+
+test('a run leaves a parked SQS receive', async () => {
+    const { load } = await against(() => {}, { scenario: 'sqs-drain', connections: 1, batch: 10, seconds: 1 });
+    assert.equal(load.loadgen.errors, 0);
 });

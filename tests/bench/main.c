@@ -55,6 +55,7 @@ int main(int argc, char **argv)
     window_start(&window, b, o.warmup, NULL);
     s->start(b);
     loop_run(b->loop);
+    client_finish_writes(b->loop);
     window_report(&window);
     return 0;
 }

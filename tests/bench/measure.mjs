@@ -143,10 +143,9 @@ export function generate(args, reported = () => {}) {
 
 export const asArguments = (options) => Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
 
-/* The generator's count of messages must be PostgreSQL's. What was on its way when the generator
- * ended may be there as well. */
-function compare(what, counted, stored, underway) {
-    if (stored < counted || stored > counted + underway) throw new Error(`messages ${what}: ${counted} by the load generator's count, ${stored} in PostgreSQL`);
+/* The generator waits for the answer to each write, so its count of messages must be PostgreSQL's. */
+function compare(what, counted, stored) {
+    if (stored !== counted) throw new Error(`messages ${what}: ${counted} by the load generator's count, ${stored} in PostgreSQL`);
 }
 
 /* {cpu: cores, memory: MiB at the end} of each part. */
@@ -166,9 +165,6 @@ export async function idle(instance, seconds) {
     return { cores: Object.values(cpu).reduce((a, b) => a + b), mib: memory.nginx + memory.worker };
 }
 
-/* By instance: the messages of its last run that may still be stored during the next. */
-const latePushes = new WeakMap();
-
 /* Runs the load generator with the options and returns its figures with the differences of processor
  * time, of what PostgreSQL did and of the product's counters over the whole run. A run with errors
  * is no measurement: it throws. second: another host on the same database. */
@@ -182,11 +178,8 @@ export async function measure(instance, options, second) {
     const after = { parts: parts(...hosts), db: await database(instance), counters: await Promise.all(hosts.map(counters)) };
     const db = (name) => after.db[name] - before.db[name];
     const count = (name) => hosts.reduce((sum, _, i) => sum + after.counters[i][name] - before.counters[i][name], 0);
-    const { connections = 64, messages = 1, queues = 1, batch = 100 } = options;
-    const underway = connections * messages + (latePushes.get(instance) ?? 0);
-    compare('pushed', load.loadgen.pushed, db('stored'), underway);
-    latePushes.set(instance, Math.min(connections * messages, load.loadgen.pushed + underway - db('stored')));
-    compare('acknowledged', load.loadgen.acked, db('consumed'), (connections + queues) * (batch || 1000)); // 0 = autopilot
+    compare('pushed', load.loadgen.pushed, db('stored'));
+    compare('acknowledged', load.loadgen.acked, db('consumed'));
     return {
         load,
         seconds,

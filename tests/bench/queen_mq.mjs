@@ -77,17 +77,17 @@ export class Server {
     }
   }
 
-  /** Runs the load generator on one queue, and checks its counts. The requests that it left unanswered may have taken effect too.
+  /** Runs the load generator on one queue, and checks its counts. A broker need not count as open what the last pops have leased.
    * @param {Record<string, any>} options */
   async measure(options) {
-    const { prefix, scenario, connections = CONNECTIONS, messages = 1, batch } = options;
+    const { prefix, scenario, connections = CONNECTIONS, batch } = options;
     const source = `${prefix}-0`, destination = { push: source, step: `${prefix}-next` }[scenario];
     if (destination && !this.#open.has(destination)) this.#open.set(destination, { least: 0, most: 0 });
     const load = await generate(asArguments({ ...options, port: this.port, connections }));
     const { errors, pushed, acked } = load.loadgen;
     if (errors > 0) throw new Error(`${errors} requests to ${this.name} failed under --scenario ${scenario}`);
     if (batch && acked === 0) throw new Error(`${this.name} delivered nothing; it needs DEFAULT_SUBSCRIPTION_MODE=all`);
-    if (destination) await this.#expectChange(destination, pushed, pushed + connections * messages);
+    if (destination) await this.#expectChange(destination, pushed, pushed);
     if (batch) await this.#expectChange(source, -acked - connections * batch, -acked);
     return { load };
   }

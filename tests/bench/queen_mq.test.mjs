@@ -36,7 +36,7 @@ it('rejects a broker that has lost a push, and still deletes its queue', async (
     const first = new Server('Queen', ours.instance.port), second = new Server('Queen MQ', lossy.address().port);
     t.after(() => first.removeQueues());
     await assert.rejects(Array.fromAsync(compare(first, second, { loads: smallLoads(['push 100']), runs: 1, seconds: SMALL.seconds })),
-        /Queen MQ has 199 open messages in \w+-0, and should have 200 to 400/);
+        /Queen MQ has 199 open messages in \w+-0, and should have 200 to 200/);
     assert.match(deleted.join(), /^\/api\/v1\/resources\/queues\/\w+batch-0$/);
 });
 

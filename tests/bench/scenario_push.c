@@ -28,7 +28,7 @@ static void pusher_send(void *owner, uint64_t due_us)
     struct pusher *p = owner;
     struct bench *b = p->b;
     uint64_t n = (uint64_t)p->number + (uint64_t)b->connections * p->turn++;
-    if (b->expect > 0 && n * (uint64_t)b->messages >= b->expect)
+    if (b->stopping || (b->expect > 0 && n * (uint64_t)b->messages >= b->expect))
         return;
     int queue = (int)(n % (uint64_t)b->queues);
     uint64_t partition = n / (uint64_t)b->queues * (uint64_t)b->spread;

@@ -22,6 +22,7 @@ struct caller {
 static void call_begin(struct caller *c, const char *action)
 {
     c->client.content_headers = action;
+    c->client.polls = false;
     buf_clear(&c->body);
     buf_printf(&c->body, "{\"QueueUrl\":\"http://127.0.0.1:%d/000000000000/%s-0\",",
                ntohs(c->b->address.sin_port), c->b->prefix);
@@ -103,6 +104,7 @@ static void receive_messages(struct caller *c)
 {
     c->deleting = 0;
     call_begin(c, ACTION("ReceiveMessage"));
+    c->client.polls = true;
     buf_printf(&c->body,
                "\"MaxNumberOfMessages\":%d,\"WaitTimeSeconds\":%d,"
                "\"AttributeNames\":[\"All\"],\"MessageAttributeNames\":[\"All\"]",

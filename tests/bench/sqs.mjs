@@ -73,7 +73,7 @@ async function newQueue({ create }) {
   return prefix;
 }
 
-/** Sends to an empty queue, and then drains it. The queue must hold what the generator counted, but for the requests in flight when it ended.
+/** Sends to an empty queue, and then drains it. The queue must hold what the generator counted, but for what its last receives have taken.
  * @param {Protocol} protocol @param {string} prefix @param {number} size @param {Instance} [host] whose CPU time is wanted
  * @returns {Promise<Run[]>} of both steps */
 async function sendAndDrain({ scenarios: [send, drain], options, held }, prefix, size, host, seconds = SECONDS) {
@@ -87,8 +87,8 @@ async function sendAndDrain({ scenarios: [send, drain], options, held }, prefix,
     const after = host ? parts(host) : {}, { errors, pushed, acked } = report.loadgen;
     if (errors > 0) throw new Error(`${errors} requests failed under --scenario ${scenario}`);
     backlog += pushed - acked;
-    const least = step === 'push' ? backlog : backlog - underway, most = backlog + underway, found = await held(queue);
-    if (!(found >= least && found <= most)) throw new Error(`after ${scenario}, the queue holds ${found} messages instead of ${least} to ${most}`);
+    const least = step === 'push' ? backlog : backlog - underway, found = await held(queue);
+    if (!(found >= least && found <= backlog)) throw new Error(`after ${scenario}, the queue holds ${found} messages instead of ${least} to ${backlog}`);
     const microseconds = Object.entries(after).map(([part, { cpu }]) => [part, 1e6 * (cpu - before[part].cpu) / (pushed + acked)]);
     return { rate: report[step]?.msgs_per_s ?? 0, microseconds: Object.fromEntries(microseconds) };
   }
