@@ -99,9 +99,10 @@ container) packages=(buildah curl gcc libc6-dev mmdebstrap openssl postgresql pr
 image-build) packages=("${build_packages[@]}") ;; # the two stages of deploy/container/Containerfile
 image-run) packages=("${run_packages[@]/%postgresql/postgresql-client}") ;;
 fuzz) packages=("${build_packages[@]}" clang-22 libclang-rt-22-dev) ;;
+instructions) packages=(binutils valgrind) ;;
 roots) packages=(debootstrap gcc git libc6-dev) ;;
 *)
-    echo "usage: $0 [run|quick|test|clients|failover|libraries|package|systemd|fuzz|roots|container|image-build|image-run]" >&2
+    echo "usage: $0 [run|quick|test|clients|failover|libraries|package|systemd|fuzz|instructions|roots|container|image-build|image-run]" >&2
     exit 2
     ;;
 esac
@@ -145,6 +146,7 @@ evidence_of() {
     libzstd-dev) echo library zstd.h zstd ;;
     uuid-dev) echo library uuid/uuid.h uuid ;;
     awscli) echo program aws ;;
+    binutils) echo program strip ;;
     build-essential) echo program dpkg-buildpackage ;;
     debhelper) echo program dh ;;
     etcd-server) echo program etcd ;;

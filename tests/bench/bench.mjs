@@ -9,7 +9,7 @@
 //   QUEEN_BENCH_RUNS (3)              alternating runs behind each figure; 2 for the brokers
 //   QUEEN_BENCH_MINUTES (10)          of the parts sustained and endurance
 //   QUEEN_BENCH_PARTITIONS (1000000)  idle ones, in the part million
-//   QUEEN_BENCH_PREVIOUS              the build directory that the part previous compares with; by default the last release
+//   QUEEN_BENCH_PREVIOUS              the commit, source tree or build directory to compare with; by default the last release
 //   QUEEN_BENCH_QUEEN_MQ              with QUEEN_BENCH_QUEEN_MQ_SLOW, the addresses for the section queen-mq (queen_mq.mjs)
 //   QUEEN_BENCH_OUTPUT                another directory for the page; the README then stays
 //

@@ -5,7 +5,7 @@ import { databaseOf } from './job_systems.mjs';
 import { startProcess } from './libraries/process.mjs';
 import { onPlainInstance } from './measure.mjs';
 import { RUNS, SECONDS } from './patterns.mjs';
-import { previousBuild } from './previous.mjs';
+import { previousBuild } from './previous_build.mjs';
 import { median, round } from './report.mjs';
 import { LOAD_PATTERN } from './selection.mjs';
 import { randomly } from './waits.mjs';

@@ -4,7 +4,7 @@ import { ackOf, wide } from '../lib/jobs.mjs';
 import { Queen } from '../lib/queen.mjs';
 import { asArguments, configure, generate, onPlainInstance } from './measure.mjs';
 import { RUNS, SNAPSHOT_SECONDS } from './patterns.mjs';
-import { previousBuild } from './previous.mjs';
+import { previousBuild } from './previous_build.mjs';
 import { compared, line } from './report.mjs';
 import { withDelayedStandby } from './standby.mjs';
 

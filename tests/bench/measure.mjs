@@ -6,7 +6,8 @@ import { checkCommits } from './disk/delay.mjs';
 import { usage } from './usage.mjs';
 import { sleep } from '../lib/wait.mjs';
 
-export const loadgen = path.join(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'), 'bin', 'loadgen');
+export const buildDirectory = path.resolve(process.env.QUEEN_BUILD_DIR || path.join(checkout, 'build'));
+export const loadgen = path.join(buildDirectory, 'bin', 'loadgen');
 
 /* {nginx, worker, flusher, keeper, postgres}: {cpu, mib} of each part. */
 export function parts(...instances) {

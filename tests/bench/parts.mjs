@@ -8,6 +8,7 @@ import { children } from './children.mjs';
 import { endurance } from './endurance.mjs';
 import { everyday } from './everyday.mjs';
 import { flows } from './flows.mjs';
+import { instructions } from './instructions.mjs';
 import { jobRows } from './job_rows.mjs';
 import { jobs } from './jobs.mjs';
 import { libraries } from './libraries.mjs';
@@ -43,6 +44,7 @@ export const PARTS = {
   endurance,
   everyday,
   flows,
+  instructions,
   jobs,
   latency,
   libraries,

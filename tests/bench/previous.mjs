@@ -1,19 +1,20 @@
 // The current build against another one, under the standard and everyday loads and those of autopilot and the batcher.
+// The load 'instructions' is the part of that name.
 //
-//   QUEEN_BENCH_PREVIOUS   the other build's directory; by default the last release is built
+//   QUEEN_BENCH_PREVIOUS   the other build (previous_build.mjs)
 //   QUEEN_BENCH_LOADS      only the loads whose names match this regular expression; it can select any everyday load with one worker,
 //                          such as '^application' or '^idle'
 //   QUEEN_BENCH_RUNS (3)   pairs of runs of an everyday load; the other loads get twice as many
-import path from 'node:path';
-import { buildRelease, RELEASES, skipWithout } from '../lib/release.mjs';
 import { APPLICATION_LOADS } from './applications.mjs';
 import { AUTOPILOT_NAMES, autopilotLoads } from './autopilot.mjs';
 import { BATCHED_NAMES, batchedLoads } from './batched.mjs';
 import { EVERYDAY_FIGURES, EVERYDAY_LOADS, runEveryday } from './everyday.mjs';
 import { IDLE_FIGURES, IDLE_LOADS, runIdle } from './idle_consumers.mjs';
+import { instructions } from './instructions.mjs';
 import { API_LOADS, byTurns, perMessage, standardLoads, total, withFilling } from './loads.mjs';
 import { onInstances, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
+import { previousBuild } from './previous_build.mjs';
 import { line, median, round, showRatio } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
@@ -21,16 +22,6 @@ import { isSelected, LOAD_PATTERN } from './selection.mjs';
 
 const FIGURES = { rate: 'msg/s', microseconds: 'CPU µs/msg', walBytes: 'WAL B/msg', diskBytes: 'disk B/msg', brokerMib: "broker's MiB", mib: 'MiB with PostgreSQL' };
 const SELECTED_LOADS = withFilling(isSelected, API_LOADS);
-
-/** The options of its instances. A release also brings its scripts and its nginx configuration. */
-export async function previousBuild() {
-  if (process.env.QUEEN_BENCH_PREVIOUS) return { env: { QUEEN_BUILD_DIR: path.resolve(process.env.QUEEN_BENCH_PREVIOUS) } };
-  const reason = skipWithout(RELEASES.at(-1), 'without QUEEN_BENCH_PREVIOUS, the comparison');
-  if (reason) throw new Error(reason);
-  const tree = await buildRelease(RELEASES.at(-1), '-O2');
-  const { startInstance } = await import(path.join(tree, 'tests/lib/instance.mjs'));
-  return { start: startInstance, env: { QUEEN_BUILD_DIR: path.join(tree, 'build') } };
-}
 
 /** @param {string} step @param {{memory: Record<string, number>}} measured */
 function figuresOf(step, measured) {
@@ -110,5 +101,6 @@ export async function previous({ seconds }) {
   report('The everyday load relative to the previous build', { ...EVERYDAY_FIGURES, mib: FIGURES.mib }, everyday);
   const idle = await idlePairs(options);
   report('Idle consumers relative to the previous build', { database: IDLE_FIGURES.database, without: IDLE_FIGURES.without }, idle);
-  if (Object.keys({ ...saturated, ...everyday, ...idle }).length === 0) throw new Error(`no load matches ${LOAD_PATTERN}`);
+  if (isSelected('instructions')) await instructions();
+  else if (Object.keys({ ...saturated, ...everyday, ...idle }).length === 0) throw new Error(`no load matches ${LOAD_PATTERN}`);
 }

@@ -3,7 +3,7 @@
 //   QUEEN_BENCH_LOADS=mixed   only the loads whose names match this regular expression: mixed, random or single
 //   QUEEN_BENCH_RUNS (3)      alternating runs behind each figure
 //   QUEEN_BENCH_SECONDS (4)   of a run, after its warm-up
-//   QUEEN_BENCH_PREVIOUS      a build directory, which takes its turns as a third system
+//   QUEEN_BENCH_PREVIOUS      another build, which takes its turns as a third system
 import { random } from '../lib/random.mjs';
 import { sleep, until } from '../lib/wait.mjs';
 import { bareClient } from './bare_http.mjs';
@@ -12,7 +12,7 @@ import { graphileJobs, queenJobs } from './job_systems.mjs';
 import { failsOnce, isSlow, JOB_LOAD } from './jobs.mjs';
 import { configure, onPlainInstance, parts } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { previousBuild } from './previous.mjs';
+import { previousBuild } from './previous_build.mjs';
 import { longPolls, queenctlWork } from './queen_clients.mjs';
 import { line, median, round, showRatio } from './report.mjs';
 import { isSelected, LOAD_PATTERN } from './selection.mjs';

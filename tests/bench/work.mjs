@@ -8,7 +8,7 @@ import { sleep, until } from '../lib/wait.mjs';
 import { onNullWorkers } from './ceiling.mjs';
 import { configure, counters, loadgen, onPlainInstance } from './measure.mjs';
 import { RUNS } from './patterns.mjs';
-import { previousBuild } from './previous.mjs';
+import { previousBuild } from './previous_build.mjs';
 import { compared, line, median, round } from './report.mjs';
 import { fill } from './scenarios.mjs';
 import { isSelected } from './selection.mjs';

@@ -14,9 +14,9 @@ const KINDS = {
 const ONLY_BESIDE = { fires: 'delayedPushes', outboxReads: 'outboxStores' };
 /** These sessions and statements run by the clock, whatever the load. They count only if they are of one of the KINDS. */
 const BACKGROUND_SESSIONS = /^(psql|queen-(keeper|hosts|dedup|reclaim|spool|timers|probe) .*)$/;
-const BACKGROUND_STATEMENTS = /(group_activity_add|lease_holders_add|list_polls_add|parked_add|queues_limited|sessions_progress|worker_beat)_v/;
+export const BACKGROUND_STATEMENTS = /(group_activity_add|lease_holders_add|list_polls_add|parked_add|queues_limited|sessions_progress|worker_beat)_v/;
 /** A process opens another connection when a statement has waited for one, so the machine's speed decides whether this runs. */
-const SESSION_SET_UP = /pg_postmaster_start_time|warm_session_v/;
+export const SESSION_SET_UP = /pg_postmaster_start_time|warm_session_v/;
 
 /** The statement that reads a queue's options, as countLoad() names it. */
 export const QUEUE_READ = 'queue_get_v1';
