@@ -24,7 +24,7 @@ function keepProfiles(name, costs) {
 /** Counts the builds side by side. @param {Parameters<typeof countBuild>[0][]} builds @returns {Promise<Cost[][]>} */
 export async function costsOf(...builds) {
   await run(path.join(checkout, 'deploy/install-dependencies.sh'), ['instructions']);
-  const counts = builds.map(countBuild);
+  const counts = builds.map((build) => countBuild(build));
   await Promise.allSettled(counts); // each removes its instance
   return (await Promise.all(counts)).map(typicalCosts);
 }

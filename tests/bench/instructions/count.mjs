@@ -6,7 +6,7 @@ import { run } from '../../lib/instance.mjs';
 import { buildDirectory, onPlainInstance } from '../measure.mjs';
 import { countBroker, wrapPrograms } from './broker.mjs';
 import { Recording, startRelay } from './recorder.mjs';
-import { countPostgres, startUnderCallgrind } from './replay.mjs';
+import { countPostgres, Divergence, startUnderCallgrind } from './replay.mjs';
 import { CLIENTS, playRound, sendAll } from './sequence.mjs';
 
 /** @typedef {import('../../lib/instance.mjs').Instance} Instance */
@@ -64,11 +64,20 @@ async function countInstance(instance, build) {
   await startUnderCallgrind(instance.runDir, postgres);
   await countPostgres(instance.runDir, socketOf(instance), recording.preamble, steps);
   const repeated = await instance.psql(PROGRESS);
-  if (repeated !== progress) throw new Error(`the broker's messages were ${progress}, but those of the repeated statements are ${repeated}`);
+  if (repeated !== progress) throw new Divergence(`the broker's messages were ${progress}, but those of the repeated statements are ${repeated}`);
   return steps.filter(({ counted }) => counted);
 }
 
-/** @param {{env?: {QUEEN_BUILD_DIR: string}}} build as previousBuild() gives it; empty for the current one
- * @returns {Promise<import('./broker.mjs').Step[]>} the counted ones */
-export const countBuild = (build) => onPlainInstance({ ...build, env: { ...build.env, ...RARE_POLLS }, workers: 1, up: false },
+/** @typedef {Partial<import('../previous_build.mjs').Build>} Build empty for the current one */
+
+/** @param {Build} build */
+const countOnce = (build) => onPlainInstance({ ...build, env: { ...build.env, ...RARE_POLLS }, workers: 1, up: false },
   (/** @type {Instance} */ instance) => countInstance(instance, build.env?.QUEEN_BUILD_DIR ?? buildDirectory));
+
+/** A statement's outcome can depend on its timing, so a build whose repetition diverges gets a second try.
+ * @param {Build} build @returns {Promise<import('./broker.mjs').Step[]>} the counted ones */
+export const countBuild = (build) => countOnce(build).catch((error) => {
+  if (!(error instanceof Divergence)) throw error;
+  console.error(`Counting again, because ${error.message}`);
+  return countOnce(build);
+});

@@ -1,28 +1,33 @@
 // Lets groups of processes run one after the other, so that the machine's speed does not decide what shares a statement.
 import fs from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { signal } from '../../lib/instance.mjs';
 import { sleep } from '../../lib/wait.mjs';
 
 const PATIENCE_MS = 120_000;
 
-/** @param {number} pid @returns {string[]} the letter in /proc of each thread that has not ended */
-function statesOf(pid) {
+/** @param {number} pid @returns {{state: string, runs: string}[]} of each thread that has not ended: its letter in /proc, and how much it has run */
+function threadsOf(pid) {
   try {
-    const stats = fs.readdirSync(`/proc/${pid}/task`).map((thread) => fs.readFileSync(`/proc/${pid}/task/${thread}/stat`, 'latin1'));
-    return stats.map((stat) => stat[stat.lastIndexOf(')') + 2]).filter((state) => state !== 'Z');
+    return fs.readdirSync(`/proc/${pid}/task`).map((thread) => {
+      const [stat, runs] = ['stat', 'schedstat'].map((name) => fs.readFileSync(`/proc/${pid}/task/${thread}/${name}`, 'latin1'));
+      return { state: stat[stat.lastIndexOf(')') + 2], runs };
+    }).filter(({ state }) => state !== 'Z');
   } catch (error) {
     if (error.code === 'ENOENT' || error.code === 'ESRCH') return [];
     throw error;
   }
 }
 
-/** @param {number[]} pids @param {'S' | 'T'} state asleep or stopped */
+/** One process may wake another between the readings of their states, so two readings must agree.
+ * @param {number[]} pids @param {'S' | 'T'} state asleep or stopped */
 async function untilAllAre(pids, state) {
-  const deadline = Date.now() + PATIENCE_MS;
-  do {
-    if (Date.now() > deadline) throw new Error(`the processes ${pids} did not reach the state ${state} within ${PATIENCE_MS} ms`);
+  for (const deadline = Date.now() + PATIENCE_MS; Date.now() < deadline;) {
     await sleep(1); // meanwhile, this process passes on what it has received
-  } while (!pids.flatMap(statesOf).every((found) => found === state));
+    const threads = pids.flatMap(threadsOf);
+    if (threads.every((thread) => thread.state === state) && isDeepStrictEqual(threads, pids.flatMap(threadsOf))) return;
+  }
+  throw new Error(`the processes ${pids} did not reach the state ${state} within ${PATIENCE_MS} ms`);
 }
 
 /** @param {number[]} pids */

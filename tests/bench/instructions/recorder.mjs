@@ -6,6 +6,8 @@ import { namePrepared, nameRun, onAnswers, onStatements } from './protocol.mjs';
 
 /** The sessions of the keeper and of other lanes work by the clock. */
 export const REQUEST_SESSIONS = 'queen-(push|pop|ack|transaction|flusher)';
+/** So do these statements in the others. The last one refreshes the ready board. */
+const BY_THE_CLOCK = [BACKGROUND_STATEMENTS, SESSION_SET_UP, /log_pop_ready_v/];
 
 /** @typedef {{statement: Buffer, answer?: Buffer}} Call */
 
@@ -39,7 +41,7 @@ export class Recording {
       if (!isWanted || messages.some((message) => this.#background.has(nameRun(message)))) return;
       const name = namePrepared(messages[0]);
       if (number === 1) this.#preamble.set('start', call);
-      else if (name && (BACKGROUND_STATEMENTS.test(text) || SESSION_SET_UP.test(text))) this.#background.add(name);
+      else if (name && BY_THE_CLOCK.some((pattern) => pattern.test(text))) this.#background.add(name);
       else if (name || number === 2) this.#preamble.set(text, call);
       else this.#calls.push(call);
     });

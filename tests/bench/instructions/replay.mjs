@@ -12,6 +12,9 @@ import { Times } from './times.mjs';
 
 const START_MS = 120_000;
 
+/** The repeated statements have not done what the recorded ones did, so their count is worthless. */
+export class Divergence extends Error {}
+
 class Session {
   pid = 0;
   #socket;
@@ -41,7 +44,7 @@ class Session {
       const answer = await this.#answer.promise;
       if (!recorded) continue;
       // If a time were wrong, the statement might still succeed, but on a slower path.
-      if (!updated.equals(statement) && answer.length !== recorded.length) throw new Error(`a repeated statement has another answer: ${answer}\ninstead of ${recorded}`);
+      if (!updated.equals(statement) && answer.length !== recorded.length) throw new Divergence(`a repeated statement has another answer: ${answer}\ninstead of ${recorded}`);
       this.#times.learn(recorded, answer);
     }
   }
