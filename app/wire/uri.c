@@ -90,6 +90,15 @@ bool uri_pair(const char **p, const char *end, struct slice *name, struct slice 
     return true;
 }
 
+/* A pop asks for about twenty parameters, and has few of them. A query that needs no decoding is
+ * well-formed, and can have a name only as it is written. */
+static bool uri_plainly_lacks(struct slice query, const char *name)
+{
+    return query.n == 0 ||
+           (memchr(query.p, '%', query.n) == NULL && memchr(query.p, '+', query.n) == NULL &&
+            memmem(query.p, query.n, name, strlen(name)) == NULL);
+}
+
 bool uri_param(struct slice query, const char *name, struct arena *arena, struct slice *value,
                bool *found, struct err *err)
 {
@@ -97,6 +106,8 @@ bool uri_param(struct slice query, const char *name, struct arena *arena, struct
     struct slice key, raw, last = {0};
     *found = false;
     stray_know_name(name);
+    if (uri_plainly_lacks(query, name))
+        return true;
     for (size_t position = 0; uri_pair(&p, end, &key, &raw); position++) {
         struct slice decoded;
         /* A malformed escape anywhere is refused: what the client meant is not known. */

@@ -156,6 +156,11 @@ static void parameters(void **)
     }
     assert_true(uri_param((struct slice){NULL, 0}, "a", &arena, &value, &found, &err));
     assert_false(found);
+    /* Without a percent sign, a name may still be a part of another, or need decoding. */
+    assert_true(uri_param(exact(SLICE_LITERAL("ab=a&ba")), "a", &arena, &value, &found, &err));
+    assert_false(found);
+    assert_true(uri_param(exact(SLICE_LITERAL("a+b=1")), "a b", &arena, &value, &found, &err));
+    assert_true(found);
 }
 
 static void the_last_of_several_wins(void **)
