@@ -9,7 +9,7 @@ import { it } from 'node:test';
 import { previousBuild } from '../previous_build.mjs';
 import { Callgrind } from './callgrind.mjs';
 import { inLockstep } from './lockstep.mjs';
-import { Recording } from './recorder.mjs';
+import { Recording, withProcessId } from './recorder.mjs';
 import { Times } from './times.mjs';
 import { comparedCosts, typicalCosts } from './typical.mjs';
 
@@ -36,6 +36,12 @@ it('records the statements of requests so that one session can repeat them, howe
         execute('store', 1)]));
     assert.deepEqual(recording.take(), [{ statement: execute('store', 1) }]);
     assert.deepEqual(recording.preamble.map(({ statement }) => statement), [start('push'), SET_UP, prepare('store')]);
+});
+
+it('gives a set-up the process id of the session that repeats it', () => {
+    const setUp = (pid) => message('Q', `select pg_backend_pid() <> ${pid} as pooled\0`);
+    assert.deepEqual(withProcessId(setUp(99), 12345), setUp(12345));
+    assert.deepEqual(withProcessId(execute('store', 99), 12345), execute('store', 99));
 });
 
 it('replaces the times that earlier answers have told, as a timestamp or in JSON, and no others', () => {

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import { BACKGROUND_STATEMENTS, SESSION_SET_UP } from '../../lib/internals/load_counts.mjs';
-import { namePrepared, nameRun, onAnswers, onStatements } from './protocol.mjs';
+import { namePrepared, nameRun, onAnswers, onStatements, typeOf } from './protocol.mjs';
 
 /** The sessions of the keeper and of other lanes work by the clock. */
 export const REQUEST_SESSIONS = 'queen-(push|pop|ack|transaction|flusher)';
@@ -10,6 +10,15 @@ export const REQUEST_SESSIONS = 'queen-(push|pop|ack|transaction|flusher)';
 const BY_THE_CLOCK = [BACKGROUND_STATEMENTS, SESSION_SET_UP, /log_pop_ready_v/];
 
 /** @typedef {{statement: Buffer, answer?: Buffer}} Call */
+
+/** A set-up names the process id that its session was told. With another one it assumes a pooler, and its settings do not last.
+ * @param {Buffer} statement @param {number} pid of the session that repeats it @returns {Buffer} */
+export function withProcessId(statement, pid) {
+  if (typeOf(statement) !== 'Q') return statement;
+  const query = Buffer.from(statement.toString('latin1').replace(/(?<=pg_backend_pid\(\) <> )\d+/, String(pid)), 'latin1');
+  query.writeUInt32BE(query.length - 1, 1);
+  return query;
+}
 
 /** What several sessions have sent, arranged so that one session can repeat it. */
 export class Recording {

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { until } from '../../lib/wait.mjs';
 import { Callgrind } from './callgrind.mjs';
 import { onAnswers, typeOf } from './protocol.mjs';
+import { withProcessId } from './recorder.mjs';
 import { Times } from './times.mjs';
 
 const START_MS = 120_000;
@@ -40,7 +41,7 @@ class Session {
     for (const { statement, answer: recorded } of calls) {
       const updated = this.#times.update(statement);
       this.#answer = Promise.withResolvers();
-      this.#socket.write(updated);
+      this.#socket.write(withProcessId(updated, this.pid));
       const answer = await this.#answer.promise;
       if (!recorded) continue;
       // If a time were wrong, the statement might still succeed, but on a slower path.
