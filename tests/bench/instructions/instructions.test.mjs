@@ -73,14 +73,14 @@ it('joins the dumps that are complete, and takes each once', () => {
     assert.equal(callgrind.takeProfile([7, 8]).instructions, 4000);
 });
 
-it("compares each part's second cheapest round, divided among its requests", () => {
+it("compares each part's cheapest round, divided among its requests", () => {
     const round = (clients, nginx, worker, PostgreSQL) => ({
         request: 'ack',
         clients,
         profiles: Object.fromEntries(Object.entries({ nginx, worker, flusher: 8, PostgreSQL }).map(([part, instructions]) => [part, { instructions }])),
     });
-    const now = typicalCosts([round(4, 80, 900, 400), round(1, 30, 50, 200), round(4, 100, 72, 9000), round(1, 1, 1, 1), round(4, 1, 1, 1)]);
-    const before = typicalCosts([round(1, 30, 21, 200), round(4, 40, 72, 800), round(1, 1, 1, 1), round(4, 1, 1, 1)]);
+    const now = typicalCosts([round(4, 80, 900, 400), round(1, 30, 50, 200), round(4, 100, 72, 9000)]);
+    const before = typicalCosts([round(1, 30, 21, 200), round(4, 40, 72, 800)]);
     assert.deepEqual(comparedCosts(now, before).map(({ load, parts }) => [load, ...parts.map((part) => [part.now, part.ratio])]), [
         ['ack, 4 at once', [20, 2], [20, 1], [100, 0.5], [140, 140 / 230]],
         ['ack, alone', [30, 1], [58, 2], [200, 1], [288, 288 / 259]],

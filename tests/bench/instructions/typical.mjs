@@ -8,14 +8,13 @@
 /** @param {{instructions: number}[]} counts */
 const sum = (counts) => counts.reduce((total, { instructions }) => total + instructions, 0);
 
-/** Work that runs by the clock adds to some rounds, and to more of them on a busy machine. Now and then, two events share a wake-up and save a little.
- * So each part's second cheapest round counts.
+/** Work that runs by the clock adds to some rounds, and to more of them on a busy machine. So each part's cheapest round counts.
  * @param {import('./broker.mjs').Step[]} steps @returns {Cost[]} */
 export function typicalCosts(steps) {
   return [...Map.groupBy(steps, ({ request, clients }) => `${request} ${clients}`).values()].flatMap((rounds) => {
     const [{ request, clients, profiles: parts }] = rounds;
     return Object.keys(parts).map((part) => {
-      const [, { instructions, text }] = rounds.map((round) => round.profiles[part]).sort((a, b) => a.instructions - b.instructions);
+      const [{ instructions, text }] = rounds.map((round) => round.profiles[part]).sort((a, b) => a.instructions - b.instructions);
       return { request, clients, part, instructions: instructions / clients, profile: text };
     });
   });
