@@ -35,7 +35,7 @@ export async function instructions() {
   keepProfiles('previous', before);
   note(HEADING, `The profiles for callgrind_annotate are in ${PROFILES}.`);
   for (const { load, parts } of comparedCosts(now, before)) {
-    const cells = parts.map((part) => `${part.ratio.toFixed(3)} (${Math.round(part.now)} / ${Math.round(part.before)})`);
+    const cells = parts.map((part) => (part.now > 0 ? `${part.ratio.toFixed(3)} (${Math.round(part.now)} / ${Math.round(part.before)})` : '–'));
     line(HEADING, ['load', ...parts.map(({ name }) => name)], [load, ...cells]);
   }
 }

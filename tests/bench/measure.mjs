@@ -38,7 +38,7 @@ export async function counters(instance) {
 
 /* PostgreSQL counts its statements. modules: what it loads besides. start: the startInstance() of another checkout. */
 async function startMeasured({ modules = [], start = startInstance, ...options }) {
-    const instance = await start(options);
+    const instance = await start({ defaultPause: true, ...options });
     try {
         await instance.psql(`alter system set shared_preload_libraries = ${['pg_stat_statements', ...modules]}`);
         await instance.psql('alter system set max_connections = 200'); // the baselines have clients of their own
@@ -90,7 +90,7 @@ export async function onInstances(optionsOfEach, body) {
 }
 
 /* As onInstance(), without the counting of statements, so not for measure(), except as its second host. */
-export const onPlainInstance = ({ start = startInstance, ...options }, body) => using(start(options), body);
+export const onPlainInstance = ({ start = startInstance, ...options }, body) => using(start({ defaultPause: true, ...options }), body);
 
 /* Creates the partitions that the load generator pushes to, in each of its queues. */
 export function provision(instance, { prefix, queues = 1, partitions }) {

@@ -15,10 +15,10 @@ import { playRound, ROUNDS, sendAll } from './sequence.mjs';
  * @property {Record<string, import('./callgrind.mjs').Profile>} profiles by part */
 
 const PARTS = { nginx: 'nginx', worker: 'queen-worker', flusher: 'queen-flusher' };
-/** Their cost depends on the clock, or on the state in which earlier requests have left the heap. */
-const LEFT_OUT = ['ngx_time_update', 'worker_heartbeat', 'flusher_heartbeat', '_int_malloc', '_int_free'];
+/** Their cost depends on the clock. */
+const LEFT_OUT = ['ngx_time_update', 'worker_heartbeat', 'flusher_heartbeat'];
 /** Each round of an event loop ends with a dump, so those between two steps can be told apart. */
-const OPTIONS = [...LEFT_OUT.map((name) => `--toggle-collect=${name}`), '--collect-atstart=yes', '--dump-before=epoll_wait'];
+const OPTIONS = ['--dump-before=epoll_wait'];
 
 /** @param {string} word */
 const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
@@ -35,7 +35,7 @@ export async function wrapPrograms(directory, build, runDir, relayPort) {
   }
   /** @param {string} name @param {string} script */
   const write = (name, script) => fs.writeFileSync(path.join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  const valgrind = [...new Callgrind(runDir).command, ...OPTIONS].map(quoted).join(' ');
+  const valgrind = [...new Callgrind(runDir).command(LEFT_OUT), ...OPTIONS].map(quoted).join(' ');
   for (const name of [PARTS.worker, PARTS.flusher]) {
     await run('strip', ['--strip-debug', '-o', path.join(directory, name), path.join(build, 'bin', name)]); // valgrind 3.19 cannot read all of DWARF 5
     write(name, `export QUEEN_DATABASE_URL=${quoted(database)}\nexec ${valgrind} ${quoted(path.join(directory, name))} "$@"`);

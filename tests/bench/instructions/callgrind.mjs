@@ -13,6 +13,8 @@ const OPTIONS = [
   '--compress-strings=no', // this and the next let profiles be joined
   '--compress-pos=no',
 ];
+/** Their cost depends on the state in which earlier requests have left the heap. */
+const ALLOCATOR = ['_int_malloc', '_int_free'];
 const ANSWER_MS = 60_000;
 
 /** @param {string[]} texts of profiles @returns {Profile} */
@@ -41,9 +43,11 @@ export class Callgrind {
     return `--vgdb-prefix=${this.#directory}/callgrind-pipe`;
   }
 
-  /** The words before a program's own command line. Its processes do not count until they are told to. */
-  get command() {
-    return ['valgrind', ...OPTIONS, this.#pipes, `--callgrind-out-file=${this.#directory}/callgrind.%p`];
+  /** The words before a program's own command line. Its processes do not count until they are told to.
+   * @param {string[]} leftOut functions that are not counted */
+  command(leftOut) {
+    const toggles = [...ALLOCATOR, ...leftOut].map((name) => `--toggle-collect=${name}`);
+    return ['valgrind', ...OPTIONS, ...toggles, '--collect-atstart=yes', this.#pipes, `--callgrind-out-file=${this.#directory}/callgrind.%p`];
   }
 
   /** @param {number} pid @param {string[]} words */

@@ -13,8 +13,10 @@ import { CLIENTS, playRound, sendAll } from './sequence.mjs';
 
 /** Once in this interval, a pop also refreshes the ready board. */
 const RARE_POLLS = { QUEEN_FALLBACK_POLL_MS: '60000' };
-const PROGRESS = `select (select sum(last_offset + 1) from queen.log_partitions) || ' stored, '
-  || (select sum(committed + 1) from queen.log_consumers) || ' acknowledged'`;
+/** In the queues of the lone client. */
+const PROGRESS = `select sum(last_offset + 1) || ' stored, ' || sum(committed + 1) || ' acknowledged'
+  from queen.queues q join queen.log_partitions p on p.queue_id = q.id join queen.log_consumers c on c.partition_id = p.id
+  where q.name like '%-1'`;
 
 /** @param {Instance} instance */
 const clusterOf = ({ runDir }) => path.join(runDir, 'postgres');
@@ -62,7 +64,8 @@ async function countInstance(instance, build) {
   fs.rmSync(data, { recursive: true });
   fs.renameSync(copy, data);
   await startUnderCallgrind(instance.runDir, postgres);
-  await countPostgres(instance.runDir, socketOf(instance), recording.preamble, steps);
+  // What a shared statement costs varies by several percent with the shape of the indexes.
+  await countPostgres(instance.runDir, socketOf(instance), recording.preamble, steps.filter(({ clients }) => clients === 1));
   const repeated = await instance.psql(PROGRESS);
   if (repeated !== progress) throw new Divergence(`the broker's messages were ${progress}, but those of the repeated statements are ${repeated}`);
   return steps.filter(({ counted }) => counted);

@@ -82,8 +82,8 @@ it("compares each part's cheapest round, divided among its requests", () => {
     const now = typicalCosts([round(4, 80, 900, 400), round(1, 30, 50, 200), round(4, 100, 72, 9000)]);
     const before = typicalCosts([round(1, 30, 21, 200), round(4, 40, 72, 800)]);
     assert.deepEqual(comparedCosts(now, before).map(({ load, parts }) => [load, ...parts.map((part) => [part.now, part.ratio])]), [
-        ['ack, 4 at once', [20, 2], [20, 1], [100, 0.5], [140, 140 / 230]],
-        ['ack, alone', [30, 1], [58, 2], [200, 1], [288, 288 / 259]],
+        ['ack, 4 at once', [20, 2], [20, 1], [100, 0.5]],
+        ['ack, alone', [30, 1], [58, 2], [200, 1]],
     ]);
 });
 

@@ -12,6 +12,8 @@ import { withProcessId } from './recorder.mjs';
 import { Times } from './times.mjs';
 
 const START_MS = 120_000;
+/** Its cost depends on which rows share a page. */
+const LEFT_OUT = ['heap_page_prune_opt'];
 
 /** The repeated statements have not done what the recorded ones did, so their count is worthless. */
 export class Divergence extends Error {}
@@ -60,7 +62,7 @@ class Session {
 export async function startUnderCallgrind(runDir, postgres) {
   const data = path.join(runDir, 'postgres', 'data'), { uid, gid } = fs.statSync(data);
   const log = fs.openSync(path.join(runDir, 'log', 'postgres.log'), 'a');
-  const [valgrind, ...options] = new Callgrind(runDir).command;
+  const [valgrind, ...options] = new Callgrind(runDir).command(LEFT_OUT);
   const server = spawn(valgrind, [...options, postgres, '-D', data, '-c', 'autovacuum=off', '-c', 'log_min_duration_statement=-1'],
     { uid, gid, cwd: '/', stdio: ['ignore', log, log] });
   fs.closeSync(log);

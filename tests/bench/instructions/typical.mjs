@@ -21,12 +21,13 @@ export function typicalCosts(steps) {
 }
 
 /** The flusher has work only in some loads, so it counts with the worker. */
-const COLUMNS = { nginx: ['nginx'], 'worker and flusher': ['worker', 'flusher'], PostgreSQL: ['PostgreSQL'], all: ['nginx', 'worker', 'flusher', 'PostgreSQL'] };
+const COLUMNS = { nginx: ['nginx'], 'worker and flusher': ['worker', 'flusher'], PostgreSQL: ['PostgreSQL'] };
 
 /** @param {Cost} cost */
 const loadOf = ({ request, clients }) => (clients === 1 ? `${request}, alone` : `${request}, ${clients} at once`);
 
-/** @param {Cost[]} current @param {Cost[]} previous
+/** A part that was not counted has no ratio, but NaN.
+ * @param {Cost[]} current @param {Cost[]} previous
  * @returns {{load: string, parts: {name: string, now: number, before: number, ratio: number}[]}[]} */
 export function comparedCosts(current, previous) {
   return [...new Set(current.map(loadOf))].map((load) => ({
