@@ -15,13 +15,14 @@ async function leased(queue, ids) {
 }
 
 export const FORMAT_12 = {
-    async 'a job queue whose named partitions retry later by default'() {
-        await queen.configure('overtaking', { profile: 'jobs', retryDelay: 3600000 });
+    async 'the default retryMode of a job queue, which is later in 1.2.0 and inOrder since'() {
+        const { options } = await queen.configure('overtaking', { profile: 'jobs', retryDelay: 3600000 });
         await queen.push('overtaking', ['a', 'b'], 'ada');
         return async () => {
             await queen.configure('overtaking', { profile: 'jobs', retryDelay: 3600000 }, { mode: 'replace' });
             await post('/api/v1/ack', ackOf((await pop('overtaking'))[0], { status: 'failed' }));
-            assert.deepEqual((await pop('overtaking')).map(({ transactionId }) => transactionId), ['b']);
+            if (options.retryMode === 'later') assert.deepEqual((await pop('overtaking')).map(({ transactionId }) => transactionId), ['b']);
+            else await queen.nothing('overtaking');
         };
     },
 
