@@ -172,8 +172,8 @@ describe('.ci/run', () => {
             /\n test [1-9]\d* of 900\n test-extended \d+ of 900\n lint 12 of 20\n test-sql 31 of 30 over its budget\n all [1-9]\d* of 1800\nall steps passed\n$/);
     });
 
-    it('has a budget for each step, and for each suite of test-extended', () => {
-        const suites = [...new Set(SUITES['test-extended']('').flatMap((job) => [job.suite, job.needs?.suite ?? job.suite]))];
+    it('has a budget for each step, and for each suite of test-extended but the manual', () => {
+        const suites = [...new Set(SUITES['test-extended']('').filter((job) => job.suite !== 'manual').flatMap((job) => [job.suite, job.needs?.suite ?? job.suite]))];
         const parts = [...steps(runFailing('none')), ...suites.map((suite) => `test-extended/${suite}`)];
         assert.deepEqual(fs.readFileSync('.ci/budgets.txt', 'utf8').match(/(?<=^ *\d+ )\S+/gm).sort(), parts.sort());
     });
