@@ -149,7 +149,7 @@ class Definitions(TaskCase):
         task.schedule("own", 1, **rare)
         task = self.jobs.task(task.name, retry_limit=1, schedules={"a_b": rare})(echo)
         with self.assertLogs("queen_jobs") as logs:
-            self.assertEqual(start(task), ([9, 1000, None], ["a_b", "own"]))
+            self.assertEqual(start(task), ([9, 0, None], ["a_b", "own"]))
         self.assertIn("retryLimit stays 9", logs.output[0])
 
     def test_the_broker_takes_each_option(self):

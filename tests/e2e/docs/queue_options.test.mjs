@@ -43,7 +43,7 @@ function readTable() {
 }
 
 describe('the table of queue options', () => {
-    const c = useQueen();
+    const c = useQueen({ defaultPause: true });
     const rows = readTable();
     const documented = Object.fromEntries(rows.map((row) => [row.option, row.value]));
     const configure = (queue, options) => c.queen.post('/api/v1/configure', { queue, options, override: true });
