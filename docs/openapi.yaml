@@ -5428,11 +5428,13 @@ paths:
       summary: Mint a client token
       description: |
         The new token has the caller's tenant, and at most its roles, grants and lifetime. `{sub}` in a grant becomes `sub`.
+        It has the caller's message rate, with a budget of its own. Its messages have the `producerSub` `MINTER/~SUB`.
         It works only on the routes that grants cover: push, the pops of named queues, acks, renewals, transactions, fetches, keys, a queue's timers, and what a job worker reads and reports.
 
         | Refusal | When |
         |---|---|
-        | 400 `invalid_request` | A field is wrong or unknown, or the token would have over 7,000 bytes. |
+        | 400 `invalid_request` | A field is wrong or unknown, the `sub` has the separator of a grant such as `{sub}:*`, or the token would have over 7,000 bytes. |
+        | 403 `client_blocked` | The caller or the `sub` is blocked. |
         | 403 `forbidden` | The caller has no token, or a minted one. |
         | 404 `key_unknown` | `key` is not the `sub` of the caller's token. |
         | 409 `minting_off` | Authentication is off, or the host has no `JWT_SECRET` to sign with. |
@@ -5441,6 +5443,7 @@ paths:
         `{"v":1,"layers":[[{"kind":"queue","name":"=orders","partition":"^eu/","group":"*","key":"*","ops":["produce"]}]]}`.
         All six fields are required. `=` starts a name, and `^` a prefix. A value that cannot be read gets 403 `scope_invalid`.
         What the grants do not allow gets 403 `scope_denied`, as do this route and `/health`.
+        So does a pop or a position that would choose a new group's start, `conflation` or `where` without a grant for all partitions.
       tags: [Status]
       x-access: any-role
       requestBody:
@@ -5452,7 +5455,7 @@ paths:
               required: [sub]
               additionalProperties: false
               properties:
-                sub: {type: string, pattern: '^[A-Za-z0-9._@+-]{1,128}$'}
+                sub: {type: string, pattern: '^[A-Za-z0-9._@+:|-]{1,128}$'}
                 ttlSeconds: {type: integer, minimum: 1, maximum: 86400, default: 3600}
                 key: {type: string, description: 'The `sub` of the caller''s token, which takes the place of a stored key.'}
                 allow:
@@ -5488,6 +5491,101 @@ paths:
                   expiresIn: {type: integer}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/blocks:
+    get:
+      operationId: listBlocks
+      summary: List the blocked subjects, newest first
+      tags: [Status]
+      x-access: read
+      parameters:
+        - {name: search, in: query, description: A part of the subject., schema: {$ref: '#/components/schemas/Name'}}
+        - {name: limit, in: query, description: 'Up to 1,000.', schema: {type: integer, format: int64, default: 100}}
+        - {name: offset, in: query, schema: {type: integer, format: int64, default: 0}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [blocks, total]
+                properties:
+                  blocks:
+                    type: array
+                    items:
+                      type: object
+                      required: [sub, reason, createdAt, createdBy, endsAt]
+                      properties:
+                        sub: {type: string}
+                        reason: {type: [string, 'null']}
+                        createdAt: {type: string, format: date-time}
+                        createdBy: {type: [string, 'null']}
+                        endsAt: {type: [string, 'null'], format: date-time}
+                  total: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: blockSubject
+      summary: Block a subject
+      description: |
+        The call takes a second. From its answer on, every host that has its database answers the subject's tokens with 403 `client_blocked` (security.md).
+        A repeat replaces the block's end. A tenant can have 10,000 blocks.
+
+        It then searches the tenant's timers, delayed pushes and held jobs for those that the subject has produced.
+        If that takes over half of `QUEEN_REQUEST_TIMEOUT_MS`, the answer has `nextAfter`. Repeat the call with it as `after`, and add up the counts.
+
+        It gets 409 `tokens_off` without authentication, and 409 `own_subject` for the caller's own `sub`.
+      tags: [Status]
+      x-access: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [sub]
+              properties:
+                sub: {$ref: '#/components/schemas/Name'}
+                ttlSeconds: {type: integer, minimum: 1, maximum: 315360000, description: 'Without it, the block lasts until it is deleted.'}
+                reason: {type: string, maxLength: 1024}
+                cancelDelayed: {type: boolean, description: Cancels the subject's delayed messages. The default is false.}
+                after: {type: string}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [sub, reason, createdAt, createdBy, endsAt, delayed, cancelled, nextAfter]
+                properties:
+                  sub: {type: string}
+                  reason: {type: [string, 'null']}
+                  createdAt: {type: string, format: date-time}
+                  createdBy: {type: [string, 'null']}
+                  endsAt: {type: [string, 'null'], format: date-time}
+                  delayed: {type: integer, description: Its messages that still wait for their time}
+                  cancelled: {type: integer}
+                  nextAfter: {type: [string, 'null']}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: unblockSubject
+      summary: End the block of a subject
+      tags: [Status]
+      x-access: admin
+      parameters:
+        - {name: sub, in: query, required: true, schema: {$ref: '#/components/schemas/Name'}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [removed]
+                properties:
+                  removed: {type: boolean, description: Whether the subject was blocked}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/whoami:
     get:
@@ -6392,6 +6490,51 @@ paths:
                   popMaintenanceMode: {type: boolean}
                   message: {type: string}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/system/suspensions:
+    get:
+      operationId: listSuspensions
+      summary: List the suspended tenants
+      tags: [System]
+      x-access: admin
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [suspensions]
+                properties:
+                  suspensions: {type: array, items: {$ref: '#/components/schemas/Suspension'}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: setSuspension
+      summary: Suspend a tenant, or end that
+      description: |
+        Every request for a suspended tenant's data gets 503 `tenant_suspended` with `Retry-After`, and changes nothing. That includes an operator's.
+        Earlier requests and spooled pushes may still change its data until `waitingFor` is empty, so read the list until then.
+        Without tenants, a suspension gets 409 `tenants_off`.
+      tags: [System]
+      x-access: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [tenant, suspended]
+              properties:
+                tenant: {type: string, format: uuid}
+                suspended: {type: boolean}
+                reason: {type: string, maxLength: 1024}
+      responses:
+        '200':
+          description: The suspension, or `removed` if it was to end
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Suspension'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/system/kv-timers:
     get:
       operationId: getSwitches
@@ -6697,6 +6840,25 @@ components:
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
     AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 315,360,000 is moved into that range.'}
+    Suspension:
+      type: object
+      properties:
+        tenant: {type: string, format: uuid}
+        reason: {type: [string, 'null']}
+        createdAt: {type: string, format: date-time}
+        createdBy: {type: [string, 'null']}
+        waitingFor:
+          type: array
+          description: The hosts that may still have a request or a spooled push of the tenant
+          items:
+            type: object
+            required: [host, instance, lastSeenAt, away]
+            properties:
+              host: {type: string}
+              instance: {type: string, description: Its run directory}
+              lastSeenAt: {type: string, format: date-time}
+              away: {type: boolean, description: 'It has stopped with pushes in its spool, or has been silent for three minutes.'}
+        removed: {type: boolean, description: Only in the answer to its end. Whether the tenant was suspended.}
     AckOffset:
       type: integer
       format: int64

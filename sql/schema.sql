@@ -1680,6 +1680,19 @@ create table queen.system_state (
     primary key (key)
 );
 
+-- A blocked subject or a suspended tenant (app/worker/access/README.md). Each change renews blocks_digest in system_state.
+create table queen.blocks (
+    tenant uuid not null,
+    sub text collate "C" not null,                        -- '' = the tenant is suspended
+    id uuid not null default gen_random_uuid(),           -- tells a suspension from the tenant's earlier ones
+    ends_at timestamptz,                                  -- NULL = it lasts
+    reason text,
+    created_at timestamptz not null default now(),
+    created_by text,
+    confirmed_by jsonb[] not null default '{}'::jsonb[],  -- of a suspension: [host, instance] of each host that has nothing of the tenant left
+    primary key (tenant, sub)
+);
+
 -- Has a row once a host with tenants has used this database. The job packages test the table's size, which needs no grant
 -- (app/clients/README.md). So only TRUNCATE takes the note back.
 create table queen.tenancy (

@@ -3,6 +3,7 @@
 #define AUTH_CALLER_H
 
 #include "auth/grant.h"
+#include "wire/rate.h"
 
 /* A caller holds a set of roles. */
 enum role {
@@ -29,15 +30,20 @@ enum access {
  * public route that has no valid token has no roles. A role from nginx limits either.
  * All text is UTF-8 without NUL. */
 struct caller {
-    bool authenticated;        /* a token was verified */
-    unsigned roles;            /* enum role */
-    struct slice subject;      /* the sub claim, or empty */
-    struct slice subject_json; /* the same as a JSON string, or empty */
-    struct slice tenant;       /* the tenant claim or the UUID derived from it, or empty */
-    bool confined;             /* `grants` has a layer, which may be empty */
+    bool authenticated;   /* a token was verified */
+    unsigned roles;       /* enum role */
+    struct slice subject; /* the sub claim, or empty */
+    /* What blocks and rates know a token by: its sub, a client's name (client_name.h), or without a
+     * sub "token:" and a digest. Empty without a token. */
+    struct slice name;
+    struct slice producer_json; /* the name as a JSON string; empty without a sub */
+    struct slice tenant;        /* the tenant claim or the UUID derived from it, or empty */
+    bool confined;              /* `grants` has a layer, which may be empty */
     struct grant_layers grants;
-    bool is_minted;      /* a client token; it has a subject, but no subject_json */
-    struct slice minter; /* the sub of the token that has minted it, or empty */
+    struct rate rate;    /* of messages; zero = no limit */
+    bool is_minted;      /* a client token */
+    bool is_of_operator; /* an operator has minted it */
+    struct slice minter; /* the name of the token that has minted it, or empty */
     double expires;      /* the exp claim of a verified token; infinite without one */
     size_t secret;       /* the place in the key set of the secret that has signed it, or 0 */
 };

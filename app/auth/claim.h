@@ -2,7 +2,11 @@
 #ifndef AUTH_CLAIM_H
 #define AUTH_CLAIM_H
 
+#include "base/arena.h"
+
 #include <json-c/json_object.h>
+
+enum { CLAIM_MAX_BYTES = 1024 }; /* of the tenant, and of each entry of queues */
 
 /* When a name can be read in several ways, the state that is listed last counts. */
 enum claim_state {
@@ -20,7 +24,15 @@ struct claim {
  * path may contain dots themselves, as in "kubernetes.io.namespace"; the longest one wins. */
 struct claim claim_find(json_object *claims, const char *name);
 
-/* Whether a member at any depth has the same last part as the name, and a value that counts(). */
-bool claim_occurs(json_object *claims, const char *name, bool (*counts)(json_object *value));
+/* They separate the parts of a path, a URL or a namespace. */
+#define CLAIM_PATH_SIGNS "./:"
+
+/* Whether a member at any depth has a value that counts(), and the name's last part at its end,
+ * behind one of the separators. So "grants" occurs as "custom:grants" and as a URL's last part. */
+bool claim_occurs(json_object *claims, const char *name, const char *separators,
+                  bool (*counts)(json_object *value));
+
+/* Copies UTF-8 text without NUL. Leaves out unchanged if the value is absent or null. */
+[[nodiscard]] bool claim_read_text(json_object *value, struct arena *arena, struct slice *out);
 
 #endif

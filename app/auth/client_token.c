@@ -1,8 +1,10 @@
 /* A token must fit a header, so each grant is an array: its ops, and then its marked patterns. */
 #include "auth/client_token.h"
 
+#include "auth/client_name.h"
 #include "auth/grant_json.h"
 #include "auth/jose.h"
+#include "auth/token.h"
 #include "wire/json_tree.h"
 
 enum { CLIENT_ROLES = ROLE_READ_ONLY | ROLE_WRITE_ONLY | ROLE_READ_WRITE };
@@ -32,6 +34,12 @@ void client_token_write(const struct caller *caller, json_object *claims)
     claim_set(claims, "key", caller->minter);
     claim_set(claims, "cluster", caller->tenant);
     json_tree_add_int(claims, "rights", caller->roles & CLIENT_ROLES);
+    if (caller->is_of_operator)
+        json_tree_add_bool(claims, "of_operator", true);
+    if (caller->rate.count > 0) {
+        json_tree_add_int(claims, "messages", caller->rate.count);
+        json_tree_add_int(claims, "per_seconds", caller->rate.seconds);
+    }
     json_object *layers = json_tree_add_array(claims, "layers");
     for (size_t i = 0; i < caller->grants.count; i++)
         json_object_array_add(layers, layer_write(&caller->grants.list[i]));
@@ -64,11 +72,15 @@ bool client_token_read(json_object *claims, struct arena *arena, struct caller *
     caller->subject = arena_copy(arena, jose_member(claims, "sub"));
     caller->minter = arena_copy(arena, jose_member(claims, "key"));
     caller->tenant = arena_copy(arena, jose_member(claims, "cluster"));
+    caller->is_of_operator = json_object_get_boolean(json_object_object_get(claims, "of_operator"));
+    caller->rate.count = json_object_get_int(json_object_object_get(claims, "messages"));
+    caller->rate.seconds = json_object_get_int(json_object_object_get(claims, "per_seconds"));
     if (!json_object_is_type(layers, json_type_array))
         return false;
     for (size_t i = 0; i < json_object_array_length(layers); i++)
         if (!layer_read(json_object_array_get_idx(layers, i),
                         grant_layers_add(&caller->grants, GRANTS_FROM_TOKEN, arena), arena))
             return false;
-    return caller->grants.count > 0 && caller->tenant.n > 0;
+    return caller->grants.count > 0 && caller->tenant.n > 0 &&
+           client_sub_is_valid(caller->subject) && caller->minter.n <= TOKEN_MAX_SUBJECT_BYTES;
 }

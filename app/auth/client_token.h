@@ -10,7 +10,7 @@
 /* The signature covers it, so no other token can be made of a client token, nor the reverse. */
 #define CLIENT_TOKEN_PREFIX "qt_"
 
-/* Adds the caller's subject, minter, tenant, roles and grants. */
+/* Adds the caller's subject, minter, tenant, roles, rate and grants. */
 void client_token_write(const struct caller *caller, json_object *claims);
 
 /* Sets those members of a caller that has none yet. They point into the arena. */

@@ -59,11 +59,6 @@ static bool text_is_usable(struct slice text)
     return text.n > 0 && memchr(text.p, '\0', text.n) == NULL && utf8_valid(text);
 }
 
-bool grant_sub_may_have(char c)
-{
-    return c != '\0' && (isalnum((unsigned char)c) || strchr("._-@+", c) != NULL);
-}
-
 struct grant_pattern grant_pattern_of(struct slice text)
 {
     return text.n > 0 && text.p[text.n - 1] == '*'
@@ -71,19 +66,91 @@ struct grant_pattern grant_pattern_of(struct slice text)
                : grant_name(text);
 }
 
+/* The first character that can end a sub in a prefix, or NUL. `text` starts with GRANT_SUB. */
+static char template_separator(const char *text)
+{
+    text += strlen(GRANT_SUB);
+    while (isalnum((unsigned char)*text) || (*text != '\0' && strchr("._-@+", *text) != NULL))
+        text++;
+    return *text;
+}
+
 /* `text` is the pattern from its GRANT_SUB on. */
 static bool template_check(const char *text, bool is_prefix, const char *name, struct err *err)
 {
-    text += strlen(GRANT_SUB);
-    if (strstr(text, GRANT_SUB) != NULL)
+    if (strstr(text + strlen(GRANT_SUB), GRANT_SUB) != NULL)
         return err_set(err, "%s may have " GRANT_SUB " only once", name);
-    while (grant_sub_may_have(*text))
-        text++;
-    return !is_prefix || *text != '\0' ||
+    return !is_prefix || template_separator(text) != '\0' ||
            err_set(err,
-                   "%s needs a character that no sub has, such as / or :, between " GRANT_SUB
+                   "%s needs a separator, such as / or :, between " GRANT_SUB
                    " and *; otherwise d1 would match d10",
                    name);
+}
+
+static bool pattern_check_sub(struct grant_pattern pattern, struct slice sub, struct arena *arena,
+                              struct err *err)
+{
+    const char *mark = strstr(arena_cstr(arena, pattern.text), GRANT_SUB);
+    if (pattern.match != MATCH_PREFIX || mark == NULL ||
+        memchr(sub.p, template_separator(mark), sub.n) == NULL)
+        return true;
+    return err_set(
+        err,
+        "sub cannot have \"%c\", because it ends the sub in the grant's \"%.*s*\"; use / "
+        "there",
+        template_separator(mark), SLICE_ARGS(pattern.text));
+}
+
+bool grant_check_sub(struct grant_layers layers, struct slice sub, struct arena *arena,
+                     struct err *err)
+{
+    for (size_t l = 0; l < layers.count; l++)
+        for (size_t g = 0; g < layers.list[l].count; g++) {
+            const struct grant *grant = &layers.list[l].grants[g];
+            for (size_t i = 0; grant->is_template && i < GRANT_FIELDS; i++)
+                if (!pattern_check_sub(grant->patterns[i], sub, arena, err))
+                    return false;
+        }
+    return true;
+}
+
+/* The first name in braces, such as {user}, with its braces; or empty. */
+static struct slice placeholder_find(struct slice text)
+{
+    size_t start = text.n;
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.p[i] == '}' && start + 1 < i)
+            return (struct slice){text.p + start, i + 1 - start};
+        if (text.p[i] == '{')
+            start = i;
+        else if (!isalnum((unsigned char)text.p[i]) && strchr("_-. ", text.p[i]) == NULL)
+            start = text.n;
+    }
+    return (struct slice){0};
+}
+
+bool grant_check_literal(struct slice text, bool takes_sub, const char *name, struct err *err)
+{
+    if (text.n > 1 && memchr(text.p, '*', text.n - 1) != NULL)
+        return err_set(err, "%s may have * only at its end", name);
+    for (struct slice found; (found = placeholder_find(text)).n > 0;) {
+        if (!takes_sub || !slice_is(found, GRANT_SUB))
+            return err_set(err,
+                           "%s has %.*s, which nothing replaces; the only placeholder is " GRANT_SUB
+                           ", in a grant",
+                           name, SLICE_ARGS(found));
+        text = (struct slice){found.p + found.n, (size_t)(text.p + text.n - found.p) - found.n};
+    }
+    return true;
+}
+
+bool grant_check_literals(const struct grant_layer *layer, struct err *err)
+{
+    for (size_t g = 0; g < layer->count; g++)
+        for (size_t i = 0; i < GRANT_FIELDS; i++)
+            if (!grant_check_literal(layer->grants[g].patterns[i].text, true, field_names[i], err))
+                return false;
+    return true;
 }
 
 static bool pattern_read(json_object *value, const char *name, struct grant *grant,

@@ -9,8 +9,14 @@
 
 enum { GRANT_MAX_PER_CLAIM = 64, GRANT_MAX_VALUE_BYTES = 256 };
 
-/* Whether a client token's sub may have this character. */
-bool grant_sub_may_have(char c);
+/* Refuses a client's sub that would reach into another's prefix, as a:b does with "{sub}:*". */
+[[nodiscard]] bool grant_check_sub(struct grant_layers layers, struct slice sub,
+                                   struct arena *arena, struct err *err);
+
+/* Before a token is signed: refuses a wildcard or a placeholder that would be taken literally. */
+[[nodiscard]] bool grant_check_literal(struct slice text, bool takes_sub, const char *name,
+                                       struct err *err);
+[[nodiscard]] bool grant_check_literals(const struct grant_layer *layer, struct err *err);
 
 /* A name, or with a final * a prefix. */
 struct grant_pattern grant_pattern_of(struct slice text);

@@ -80,11 +80,11 @@ static bool jose_read(struct json_value value, int depth, struct arena *arena, j
     return true;
 }
 
-json_object *jose_parse(struct slice text)
+static json_object *jose_parse_as(struct slice text, enum json_kind type)
 {
     struct json_value checked;
     if (text.n == 0 || text.n > INT_MAX || !json_validate(text, &checked, NULL) ||
-        checked.type != JSON_OBJECT)
+        checked.type != type)
         return NULL;
     struct arena arena = {0};
     json_object *object;
@@ -94,6 +94,16 @@ json_object *jose_parse(struct slice text)
         return object;
     json_object_put(object);
     return NULL;
+}
+
+json_object *jose_parse(struct slice text)
+{
+    return jose_parse_as(text, JSON_OBJECT);
+}
+
+json_object *jose_parse_list(struct slice text)
+{
+    return jose_parse_as(text, JSON_ARRAY);
 }
 
 struct slice jose_string(json_object *value)

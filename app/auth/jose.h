@@ -17,6 +17,9 @@ enum { JOSE_MAX_DEPTH = 32 };
  * Release the result with json_object_put(). */
 json_object *jose_parse(struct slice text);
 
+/* The same for an array. */
+json_object *jose_parse_list(struct slice text);
+
 /* The bytes of a string, owned by the value. p is NULL for every other type. */
 struct slice jose_string(json_object *value);
 

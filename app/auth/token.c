@@ -3,16 +3,18 @@
 
 #include "auth/accepted.h"
 #include "auth/claim.h"
+#include "auth/client_name.h"
 #include "auth/client_token.h"
-#include "auth/grant_json.h"
 #include "auth/jose.h"
 #include "auth/roles.h"
 #include "auth/tenant_id.h"
+#include "auth/token_limits.h"
 #include "wire/base64.h"
+#include "wire/hex.h"
 #include "wire/json_write.h"
-#include "wire/utf8.h"
 
 #include <math.h>
+#include <openssl/sha.h>
 
 const char *token_verdict_text(enum token_verdict verdict)
 {
@@ -32,7 +34,8 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_ISSUER] = "Invalid token issuer",
         [TOKEN_BAD_AUDIENCE] = "Invalid token audience",
         [TOKEN_UNEXPECTED_AUDIENCE] = "Invalid token audience: JWT_AUDIENCE must list the aud",
-        [TOKEN_BAD_SUBJECT] = "Invalid token claims: sub must be text of at most 255 bytes",
+        [TOKEN_BAD_SUBJECT] = ("Invalid token claims: sub must be text of at most 255 bytes, and "
+                               "not of the form MINTER" CLIENT_NAME_MARK "CLIENT"),
         [TOKEN_BAD_TENANT] = "Invalid token claims: the tenant must be text of 1 to 1024 bytes",
         [TOKEN_MISPLACED_TENANT] = "Invalid token claims: the tenant is not at JWT_TENANT_CLAIM",
         [TOKEN_BAD_QUEUES] = "Invalid token claims: queues must be an array of names and prefixes",
@@ -40,6 +43,8 @@ const char *token_verdict_text(enum token_verdict verdict)
         [TOKEN_BAD_GRANTS] = ("Invalid token claims: grants must be an array of at most 64 valid "
                               "grants; if that claim is not for Queen, set JWT_GRANTS_CLAIM"),
         [TOKEN_MISPLACED_GRANTS] = "Invalid token claims: the grants are not at JWT_GRANTS_CLAIM",
+        [TOKEN_BAD_RATE] = ("Invalid token claims: message_rate must be " TOKEN_RATE_RULE),
+        [TOKEN_MISPLACED_RATE] = "Invalid token claims: the message rate is not at JWT_RATE_CLAIM",
     };
     return texts[verdict];
 }
@@ -142,105 +147,47 @@ static enum token_verdict token_check_claims(const struct settings *settings, js
     return json_object_object_get(claims, "aud") == NULL ? TOKEN_VALID : TOKEN_UNEXPECTED_AUDIENCE;
 }
 
-/* Leaves out unchanged if the value is absent or null. */
-static bool token_read_text(json_object *value, struct arena *arena, struct slice *out)
-{
-    if (value == NULL)
-        return true;
-    struct slice text = jose_string(value);
-    if (text.p == NULL || text.n > TOKEN_MAX_CLAIM_BYTES || memchr(text.p, '\0', text.n) != NULL ||
-        !utf8_valid(text))
-        return false;
-    *out = arena_copy(arena, text);
-    return true;
-}
-
+/* A sub in the form of a client's name would let a minter produce it. */
 static bool token_read_subject(json_object *claims, struct arena *arena, struct caller *caller)
 {
-    if (!token_read_text(json_object_object_get(claims, "sub"), arena, &caller->subject) ||
-        caller->subject.n > TOKEN_MAX_SUBJECT_BYTES)
-        return false;
+    return claim_read_text(json_object_object_get(claims, "sub"), arena, &caller->subject) &&
+           caller->subject.n <= TOKEN_MAX_SUBJECT_BYTES &&
+           client_name_split(caller->subject).client.n == 0;
+}
+
+/* The digest leaves out the signature, which can be written in several ways. */
+static struct slice token_digest_name(struct slice signed_text, struct arena *arena)
+{
+    enum { SHOWN_BYTES = 8 };
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    struct buf text = {0};
+    if (SHA256((const uint8_t *)signed_text.p, signed_text.n, digest) == NULL)
+        die("SHA-256 is not available");
+    BUF_PUT_LITERAL(&text, "token:");
+    hex_encode(digest, SHOWN_BYTES, &text);
+    struct slice name = arena_copy(arena, buf_slice(&text));
+    buf_free(&text);
+    return name;
+}
+
+static void token_name_caller(struct slice signed_text, struct arena *arena, struct caller *caller)
+{
+    if (caller->subject.n == 0) {
+        caller->name = token_digest_name(signed_text, arena);
+        return;
+    }
+    caller->name = caller->is_minted ? client_name_join(caller->minter, caller->subject, arena)
+                                     : caller->subject;
     struct buf json = {0};
-    if (caller->subject.n > 0)
-        json_write_string(&json, caller->subject);
-    caller->subject_json = arena_copy(arena, buf_slice(&json));
+    json_write_string(&json, caller->name);
+    caller->producer_json = arena_copy(arena, buf_slice(&json));
     buf_free(&json);
-    return true;
-}
-
-/* The queues claim and the grants claim add to the same layer. */
-static struct grant_layer *token_layer(struct caller *caller, struct arena *arena)
-{
-    if (!caller->confined)
-        (void)grant_layers_add(&caller->grants, GRANTS_FROM_QUEUES, arena);
-    caller->confined = true;
-    return caller->grants.list;
-}
-
-static bool token_read_queue_list(json_object *list, struct arena *arena, struct caller *caller)
-{
-    if (!json_object_is_type(list, json_type_array))
-        return false;
-    struct grant_layer *layer = token_layer(caller, arena);
-    for (size_t i = 0; i < json_object_array_length(list); i++) {
-        struct slice name = {0};
-        if (!token_read_text(json_object_array_get_idx(list, i), arena, &name) || name.n == 0)
-            return false;
-        grant_add(layer, GRANTS_OF_QUEUES_CLAIM, arena)->patterns[GRANT_NAME] =
-            grant_pattern_of(name);
-    }
-    return true;
-}
-
-/* Not a quota such as {"limits":{"queues":10}}, nor the roles of a client named "queues". */
-static bool token_may_be_queues(json_object *value)
-{
-    return json_object_is_type(value, json_type_array) ||
-           json_object_is_type(value, json_type_string);
-}
-
-/* A token without the claim reaches every queue, so one that has it elsewhere is refused. */
-static enum token_verdict token_read_queues(const struct settings *settings, json_object *claims,
-                                            struct arena *arena, struct caller *caller)
-{
-    struct claim claim = claim_find(claims, settings->jwt_queues_claim);
-    if (claim.state == CLAIM_FOUND)
-        return token_read_queue_list(claim.value, arena, caller) ? TOKEN_VALID : TOKEN_BAD_QUEUES;
-    bool misplaced = claim.state == CLAIM_BROKEN ||
-                     claim_occurs(claims, settings->jwt_queues_claim, token_may_be_queues) ||
-                     token_may_be_queues(json_object_object_get(claims, "queues"));
-    return misplaced ? TOKEN_MISPLACED_QUEUES : TOKEN_VALID;
-}
-
-/* Not a provider's own claim, such as "grants":["authorization_code"]. */
-static bool token_may_be_grants(json_object *value)
-{
-    if (json_object_is_type(value, json_type_array))
-        value = json_object_array_get_idx(value, 0);
-    return json_object_object_get_ex(value, "ops", NULL) && grant_has_kind(value);
-}
-
-static enum token_verdict token_read_grants(const struct settings *settings, json_object *claims,
-                                            struct arena *arena, struct caller *caller)
-{
-    struct claim claim = claim_find(claims, settings->jwt_grants_claim);
-    if (claim.state == CLAIM_FOUND) {
-        struct grant_layer *layer = token_layer(caller, arena);
-        layer->source = GRANTS_FROM_TOKEN;
-        return grant_read_list(claim.value, "grants", GRANT_MAX_PER_CLAIM, layer, arena, NULL)
-                   ? TOKEN_VALID
-                   : TOKEN_BAD_GRANTS;
-    }
-    bool misplaced = claim.state == CLAIM_BROKEN ||
-                     claim_occurs(claims, settings->jwt_grants_claim, token_may_be_grants) ||
-                     token_may_be_grants(json_object_object_get(claims, "grants"));
-    return misplaced ? TOKEN_MISPLACED_GRANTS : TOKEN_VALID;
 }
 
 static bool token_read_tenant_id(const struct settings *settings, json_object *value,
                                  struct arena *arena, struct caller *caller)
 {
-    if (!token_read_text(value, arena, &caller->tenant) || caller->tenant.n == 0)
+    if (!claim_read_text(value, arena, &caller->tenant) || caller->tenant.n == 0)
         return false;
     if (settings->jwt_tenant_from_name) {
         struct uuid id = tenant_id_of(caller->tenant);
@@ -269,7 +216,7 @@ static enum token_verdict token_read_tenant(const struct settings *settings, jso
                                                                           : TOKEN_BAD_TENANT;
     }
     if (claim.state == CLAIM_BROKEN ||
-        (*name != '\0' && claim_occurs(claims, name, token_may_be_tenant)))
+        (*name != '\0' && claim_occurs(claims, name, CLAIM_PATH_SIGNS, token_may_be_tenant)))
         return TOKEN_MISPLACED_TENANT;
     if (caller_may(caller, ACCESS_OPERATOR))
         caller->roles |= ROLE_ADMIN;
@@ -283,9 +230,7 @@ static enum token_verdict token_read_caller(const struct settings *settings, jso
     if (!token_read_subject(claims, arena, caller))
         return TOKEN_BAD_SUBJECT;
     enum token_verdict verdict = token_read_tenant(settings, claims, arena, caller);
-    if (verdict == TOKEN_VALID)
-        verdict = token_read_queues(settings, claims, arena, caller);
-    return verdict == TOKEN_VALID ? token_read_grants(settings, claims, arena, caller) : verdict;
+    return verdict == TOKEN_VALID ? token_limits_read(settings, claims, arena, caller) : verdict;
 }
 
 static struct slice token_part(const char *start, const char *end)
@@ -324,5 +269,7 @@ enum token_verdict token_verify(const struct settings *settings, const struct ke
     else if (verdict == TOKEN_VALID)
         verdict = token_read_caller(settings, claims, arena, &out->caller);
     json_object_put(claims);
+    if (verdict == TOKEN_VALID)
+        token_name_caller(token_part(text.p, last_dot), arena, &out->caller);
     return verdict;
 }

@@ -6,10 +6,8 @@
 #include "auth/key_set.h"
 #include "base/arena.h"
 
-enum {
-    TOKEN_MAX_SUBJECT_BYTES = 255, /* as in OpenID Connect; it is stored with every message */
-    TOKEN_MAX_CLAIM_BYTES = 1024,  /* the tenant, and each entry of queues */
-};
+/* As in OpenID Connect. It is stored with every message. */
+enum { TOKEN_MAX_SUBJECT_BYTES = 255 };
 
 enum token_verdict {
     TOKEN_VALID,
@@ -33,6 +31,8 @@ enum token_verdict {
     TOKEN_MISPLACED_QUEUES,
     TOKEN_BAD_GRANTS,
     TOKEN_MISPLACED_GRANTS,
+    TOKEN_BAD_RATE,
+    TOKEN_MISPLACED_RATE,
 };
 
 struct token {

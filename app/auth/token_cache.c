@@ -14,7 +14,8 @@ static struct caller caller_copy(const struct caller *caller, struct arena *aren
 {
     struct caller copy = *caller;
     copy.subject = arena_copy(arena, caller->subject);
-    copy.subject_json = arena_copy(arena, caller->subject_json);
+    copy.name = arena_copy(arena, caller->name);
+    copy.producer_json = arena_copy(arena, caller->producer_json);
     copy.tenant = arena_copy(arena, caller->tenant);
     copy.minter = arena_copy(arena, caller->minter);
     copy.grants = (struct grant_layers){0};

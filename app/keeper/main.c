@@ -5,6 +5,7 @@
 #include "base/program.h"
 #include "base/signals.h"
 #include "base/table.h"
+#include "keeper/blocks.h"
 #include "keeper/dedup.h"
 #include "keeper/deletions.h"
 #include "keeper/front.h"
@@ -138,6 +139,7 @@ int main(int argc, char **argv)
     struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
     struct peers *peers = peers_new(&k, metrics);
+    struct blocks *blocks = blocks_new(&k, metrics);
     struct timers *timers = timers_new(&k, hints, &err);
     struct maintenance *maintenance = maintenance_new(&k, hints);
     struct spool *spool = timers == NULL ? NULL : spool_new(&k, hints, maintenance, &err);
@@ -160,6 +162,7 @@ int main(int argc, char **argv)
     readers_free(k.readers);
     maintenance_free(maintenance);
     peers_free(peers);
+    blocks_free(blocks);
     metrics_free(metrics);
     upkeep_free(k.upkeep);
     deletions_free(deletions);

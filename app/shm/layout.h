@@ -12,7 +12,7 @@
 /* "QUEENSHM": stored last when a segment is made, so a half-made one has 0 here. */
 #define SHM_MAGIC UINT64_C(0x515545454e53484d)
 /* Raise it with every change of a struct in the segment, except a counter that is added last. */
-#define SHM_LAYOUT_VERSION 13u
+#define SHM_LAYOUT_VERSION 14u
 
 #define SHM_ALIGN 128u /* two cache lines: the processor fetches them in pairs */
 
@@ -27,7 +27,9 @@ enum {
     SPOOL_MARKS = 4096,
     SOURCE_WORDS = 8,
     TENANT_BUCKETS = 64,
-    TENANT_CELLS = 128, /* of each kind in a bucket */
+    TENANT_CELLS = 128, /* of a bucket */
+    RATE_BUCKETS = 1024,
+    RATE_CELLS = 64, /* of a bucket */
 };
 
 static_assert(SLOT_COUNTERS <= COUNTER_ROOM / 2, "raise COUNTER_ROOM well before it runs out");
@@ -41,6 +43,7 @@ struct slot_cell {
     _Atomic uint64_t heartbeat_ms; /* clock_mono_ms() */
     /* See list_reads.h. It lies in padding, and a process that never writes it is waited for. */
     _Atomic uint64_t lists_asked_ms;
+    _Atomic uint64_t suspensions_obeyed_ms; /* see list_reads.h */
     /* See sources.h. They lie in padding too, and only the keeper's slot uses them. */
     _Atomic uint64_t sources[SOURCE_WORDS];
     alignas(SHM_ALIGN) struct slot_counters counters; /* the rest of their room follows */
@@ -86,13 +89,17 @@ struct lease_index {
 
 struct tenant_bucket {
     pthread_mutex_t lock;
-    struct tenant_rate {
-        uint64_t tenant, paid_ns;
-    } rates[TENANT_CELLS];
     struct tenant_polls {
         uint64_t tenant;
         uint32_t slot, generation, count;
     } polls[TENANT_CELLS];
+};
+
+struct rate_bucket {
+    pthread_mutex_t lock;
+    struct rate_cell {
+        uint64_t key, paid_ns;
+    } cells[RATE_CELLS];
 };
 
 struct registry_shard; /* registry.c */
@@ -121,6 +128,7 @@ struct shm_header {
     struct spool_order spool;
     struct lease_index leases;
     struct tenant_bucket tenants[TENANT_BUCKETS];
+    struct rate_bucket rates[RATE_BUCKETS];
     struct space_cell space;
     alignas(SHM_ALIGN) char end[];
 };
@@ -173,6 +181,7 @@ void registry_init(struct shm *shm);
 void dedup_init(struct shm *shm);
 void board_init(struct shm *shm);
 void tenant_limits_init(struct shm *shm);
+void rates_init(struct shm *shm);
 /* Divides that many bytes: sets the board_ fields of the view but for the address. */
 void board_plan(struct shm *shm, size_t bytes);
 /* How many entries fit into a shard of that many bytes. */

@@ -11,4 +11,10 @@ void list_reads_record(const struct slot *slot, uint64_t asked_ms);
 /* Whether every worker has asked after that time. A dead one counts until its slot is swept. */
 bool list_reads_follow(struct shm *shm, uint64_t time_ms);
 
+/* This worker has no request left of a tenant that was suspended in that answer. */
+void list_reads_record_obeyed(const struct slot *slot, uint64_t asked_ms);
+
+/* Whether every worker has said so of an answer that it asked for after that time. */
+bool list_reads_are_obeyed(struct shm *shm, uint64_t time_ms);
+
 #endif

@@ -19,6 +19,7 @@ const char *const refusal_reason_names[REFUSAL_REASONS] = {
     [REFUSED_QUEUE_FULL] = "queue_full",
     [REFUSED_STORAGE_FULL] = "storage_full",
     [REFUSED_CLIENT_LEFT] = "client_left",
+    [REFUSED_CLIENT_RATE] = "client_rate",
 };
 
 void refusals_add(struct shm *shm, enum request_class kind, enum refusal_reason reason)

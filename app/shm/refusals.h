@@ -23,6 +23,7 @@ enum refusal_reason {
     REFUSED_QUEUE_FULL,
     REFUSED_STORAGE_FULL,
     REFUSED_CLIENT_LEFT,
+    REFUSED_CLIENT_RATE, /* the message rate of its token */
     REFUSAL_REASONS,
 };
 

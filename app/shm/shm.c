@@ -228,6 +228,7 @@ static bool shm_make(struct shm *shm, const struct shm_identity *id, const struc
     dedup_init(shm);
     board_init(shm);
     tenant_limits_init(shm);
+    rates_init(shm);
     atomic_store_explicit(&shm->header->magic, SHM_MAGIC, memory_order_release);
     return true;
 }

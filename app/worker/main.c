@@ -11,6 +11,7 @@
 #include "pg/session.h"
 #include "pg/supply.h"
 #include "worker/access/audit.h"
+#include "worker/access/block_wait.h"
 #include "worker/access/gate.h"
 #include "worker/ack/ack.h"
 #include "worker/admission/admission.h"
@@ -20,6 +21,7 @@
 #include "worker/core/memory.h"
 #include "worker/core/observe.h"
 #include "worker/core/queue_list.h"
+#include "worker/lifecycle/blocking.h"
 #include "worker/lifecycle/drain.h"
 #include "worker/lifecycle/inspection.h"
 #include "worker/pop/claim/pop_holders.h"
@@ -245,7 +247,8 @@ static bool worker_start(struct worker_process *p, struct err *err)
     /* A bulk change needs many locks in one try, and this lane's calls expect slow ones ahead. */
     w->report_lane = worker_lane(w, "report", s->report_connections, 4 * lock_ms, NULL);
     w->timers_fifo = -1;
-    queue_lists_start(w);
+    block_wait_start(w, routes_admit);
+    queue_lists_start(w, blocking_tend);
     parked_start(w);
     group_activity_start(w);
     pop_served_start(w);

@@ -4,6 +4,8 @@
 
 #include "fcgi/request_input.h"
 #include "wire/uri.h"
+#include "worker/access/block_guard.h"
+#include "worker/access/block_wait.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/cors.h"
 #include "worker/access/delete_guard.h"
@@ -14,6 +16,7 @@
 #include "worker/ack/ack_route.h"
 #include "worker/ack/renew_route.h"
 #include "worker/admission/admission.h"
+#include "worker/control/blocks.h"
 #include "worker/control/erase.h"
 #include "worker/control/group_configure.h"
 #include "worker/control/group_pause.h"
@@ -61,6 +64,7 @@ enum route_flag {
     ROUTE_UNGUARDED = 1 << 1,       /* a change that no guard may refuse */
     ROUTE_NO_DELETE_GUARD = 1 << 2, /* a DELETE that is checked by `change`, not by `deletion` */
     ROUTE_QUEUE_FIRST = 1 << 3,     /* for `change`: the path names a queue, but no group */
+    ROUTE_WHILE_SUSPENDED = 1 << 4, /* a suspended tenant may call it too */
 };
 
 /* A row says everything about its route. It names the members from `reach` on, and leaves out those
@@ -347,8 +351,18 @@ static const struct route routes[] = {
      .reach = BY_QUEUE, .conditions = CONDITIONS_IGNORED,
      .change = {.lacks = STRAY_APPEND | STRAY_DELAY}},
     {"GET", "health", ACCESS_PUBLIC, WORK_WATCH, health_handle, .reach = FOR_ANYONE},
-    {"GET", "api/v1/whoami", ACCESS_ANY_ROLE, WORK_WATCH, tenancy_handle_whoami, .reach = BY_GRANT},
+    {"GET", "api/v1/whoami", ACCESS_ANY_ROLE, WORK_WATCH, tenancy_handle_whoami, .reach = BY_GRANT,
+     .flags = ROUTE_WHILE_SUSPENDED},
     {"POST", "api/v1/tokens", ACCESS_ANY_ROLE, WORK_CONTROL, tokens_handle_mint, .reach = BY_GRANT},
+    {"GET", "api/v1/blocks", ACCESS_READ, WORK_REPORT, blocks_handle_list, .reach = BY_TENANT},
+    {"POST", "api/v1/blocks", ACCESS_ADMIN, WORK_CONTROL, blocks_handle_add, .reach = BY_TENANT,
+     .conditions = CONDITIONS_REFUSED_UPSERT, .change = {TARGET_QUEUES}},
+    {"DELETE", "api/v1/blocks", ACCESS_ADMIN, WORK_CONTROL, blocks_handle_delete,
+     .reach = BY_TENANT, .deletion = {.filters = FILTERS("sub")}},
+    {"GET", "api/v1/system/suspensions", ACCESS_ADMIN, WORK_WATCH, suspensions_handle_list,
+     .reach = ALL_TENANTS},
+    {"POST", "api/v1/system/suspensions", ACCESS_ADMIN, WORK_WATCH, suspensions_handle_set,
+     .reach = ALL_TENANTS, .change = {TARGET_QUEUES, .spans_tenants = true}},
     {"GET", "status", ACCESS_READ, WORK_WATCH, status_handle, .reach = NO_DATA},
     {"GET", "api/v1/status", ACCESS_READ, WORK_REPORT, status_handle_overall, .reach = ALL_TENANTS},
     {"GET", "api/v1/status/queues", ACCESS_READ, WORK_REPORT, status_handle_queues,
@@ -548,9 +562,29 @@ static bool route_takes_body(const struct route *route, uint64_t bytes)
            (strcmp(route->method, "GET") != 0 && work_rules(route->work)->kind != CLASS_WAITING);
 }
 
+static bool route_is_of_tenant(const struct route *route)
+{
+    return route != NULL && route->reach != ALL_TENANTS && route->reach != NO_DATA &&
+           route->reach != FOR_ANYONE && !(route->flags & ROUTE_WHILE_SUSPENDED);
+}
+
+static enum block route_judge_blocks(const struct route_match *match, struct request *r)
+{
+    if (match->route != NULL && match->route->access == ACCESS_PUBLIC)
+        return BLOCK_NONE;
+    return block_guard_judge(match->w, r, route_is_of_tenant(match->route));
+}
+
 void routes_admit(struct request *r)
 {
     const struct route_match *match = request_state(r);
+    if (route_is_of_tenant(match->route) && block_wait_holds(match->w, r))
+        return;
+    enum block block = route_judge_blocks(match, r);
+    if (block != BLOCK_NONE) {
+        block_guard_refuse(r, block);
+        return;
+    }
     if (match->route != NULL && !route_takes_body(match->route, request_head(r)->content_length)) {
         request_refuse(r, 413, "request body too large: this route takes at most 8 MiB");
         return;
@@ -564,7 +598,11 @@ void routes_dispatch(struct request *r)
 {
     const struct route_match *match = request_state(r);
     admission_arrived(r);
-    if (match->route != NULL)
+    /* The list may have changed while the request waited for its turn. */
+    enum block block = route_judge_blocks(match, r);
+    if (block != BLOCK_NONE)
+        block_guard_answer(r, block);
+    else if (match->route != NULL)
         route_call(match->route, match->w, r, match->names);
     else
         route_answer_unknown(r, match->allow);

@@ -58,6 +58,8 @@ const BEYOND_SCHEMA = [
     'give either cancelledId', 'where needs', 'expect (needs an options object|has the unknown option)', 'queue would narrow', 'shard.index must be',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
+    // A cursor of an earlier answer
+    'after must be the nextAfter',
     // Rules over all operations of a call
     'kv_duplicate_key_in_call', 'kv_too_many_keys', 'kv keys in one transaction', 'locks_duplicate_in_call', 'locks_too_many_keys',
     'appears more than once in one call', 'an earlier entry has the same queue', 'may write to only 1 queue',
@@ -67,6 +69,7 @@ const SWITCHES = {
     '/api/v1/system/maintenance': { enabled: false },
     '/api/v1/system/maintenance/pop': { enabled: false },
     '/api/v1/system/kv-timers': { kv: true, timersSchedule: true, timersFire: true },
+    '/api/v1/system/suspensions': { tenant: '7c9e6679-7425-40de-944b-e07fc1f90ae7', suspended: true },
 };
 
 const TIMES = ['2020-01-01T00:00:00Z', 'now', 'epoch', '0001-01-01T00:00:00+14:00', '9999-12-31T23:59:59.999999-12:00', '1772359200000'];

@@ -202,6 +202,9 @@ export const byTenant = {
         .map((op) => [`${V1}/kv`, w.mark, [{ ns: 'ns', ...op }]]),
     'POST api/v1/locks': (w) => [[`${V1}/locks`, (r) => r.results[0].already, acquire(w)]],
     'GET api/v1/kv/:/*': (w) => [[`${V1}/kv/ns/k`, w.mark]],
+    'GET api/v1/blocks': (w) => [[`${V1}/blocks`, (r) => r.blocks.every(({ sub }) => sub === w.mark)]],
+    'POST api/v1/blocks': (w) => [[`${V1}/blocks`, w.mark, { sub: w.mark, ttlSeconds: 900 }]],
+    'DELETE api/v1/blocks': () => [[`${V1}/blocks?sub=nobody`, (r) => r.removed === false]],
     'PUT api/v1/kv/:/*': () => [[`${V1}/kv/ns/k`, (r) => r.applied, { value: 1, forever: true }]],
     'DELETE api/v1/kv/:/*': () => [[`${V1}/kv/ns/k`, (r) => r.applied]],
     'GET api/v1/resources/kv/namespaces': (w) => [[`${V1}/resources/kv/namespaces`, (r) => r.namespaces.map((n) => n.namespace).join() === `${w.mark},ns,queen-locks`]],
@@ -215,7 +218,7 @@ export const spanning = [
     'POST api/v1/system/maintenance/pop', 'GET api/v1/system/kv-timers', 'POST api/v1/system/kv-timers', 'GET api/v1/status',
     'GET api/v1/status/buffers', 'POST api/v1/stats/refresh', 'GET api/v1/analytics/system-metrics',
     'GET api/v1/analytics/worker-metrics', 'GET api/v1/analytics/postgres-stats', 'GET api/v1/system/shared-state',
-    'GET metrics', 'GET metrics/prometheus',
+    'GET api/v1/system/suspensions', 'POST api/v1/system/suspensions', 'GET metrics', 'GET metrics/prometheus',
 ];
 
 export const methodOf = (route) => route.split(' ')[0];

@@ -70,7 +70,7 @@ struct uuid tenancy_tenant(const struct route_call *c)
 {
     struct slice named = c->caller->tenant;
     struct uuid tenant;
-    if (!tenancy_is_on(c))
+    if (!tenancy_is_on(c) && !c->caller->is_minted)
         return scope_default_tenant;
     if (named.n == 0 && (!tenancy_by_claim(c) || caller_may(c->caller, ACCESS_OPERATOR)))
         named = request_head(c->r)->tenant;

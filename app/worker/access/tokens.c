@@ -1,6 +1,7 @@
 /* Minting needs no database: the new token holds all that limits it (app/auth/README.md). */
 #include "worker/access/tokens.h"
 
+#include "auth/client_name.h"
 #include "auth/client_token.h"
 #include "auth/grant_json.h"
 #include "auth/jose.h"
@@ -11,10 +12,10 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
+#include "worker/access/block_guard.h"
 #include "worker/access/gate.h"
 
 enum {
-    SUB_MAX_BYTES = 128,
     TTL_DEFAULT_S = 3600,
     TTL_MAX_S = 86400,
     ALLOW_MAX_GRANTS = 16,
@@ -53,14 +54,6 @@ static bool caller_may_mint(const struct route_call *c)
                   "every host");
 }
 
-static bool sub_is_valid(struct slice sub)
-{
-    for (size_t i = 0; i < sub.n; i++)
-        if (!grant_sub_may_have(sub.p[i]))
-            return false;
-    return sub.n > 0 && sub.n <= SUB_MAX_BYTES;
-}
-
 static bool order_read_allow(struct slice body, struct order *order, struct arena *arena,
                              struct err *err)
 {
@@ -69,7 +62,7 @@ static bool order_read_allow(struct slice body, struct order *order, struct aren
     bool is_read = grant_read_list(json_object_object_get(tree, "allow"), "allow", ALLOW_MAX_GRANTS,
                                    layer, arena, err);
     json_object_put(tree);
-    return is_read &&
+    return is_read && (grant_check_literals(layer, err) || err_prefix(err, "allow")) &&
            (layer->count > 0 || err_set(err, "allow needs a grant, or must be left out"));
 }
 
@@ -107,9 +100,12 @@ static bool order_read(struct request *r, struct order *order, struct err *err)
         !json_field_string(key, "key", arena, &order->key, err) ||
         !json_field_range(ttl, "ttlSeconds", 1, TTL_MAX_S, &order->ttl_s, err))
         return false;
-    if (!sub_is_valid(order->sub))
-        return err_set(err, "sub must be 1 to %d letters, digits and . _ - @ +", SUB_MAX_BYTES);
-    return !json_present(allow) || order_read_allow(body.raw, order, arena, err);
+    if (!client_sub_is_valid(order->sub))
+        return err_set(err, "sub must be 1 to %d letters, digits and signs of " CLIENT_SUB_SIGNS,
+                       CLIENT_SUB_MAX_BYTES);
+    return (!json_present(allow) || order_read_allow(body.raw, order, arena, err)) &&
+           grant_check_sub(scope_caller(r)->grants, order->sub, arena, err) &&
+           grant_check_sub(order->allow, order->sub, arena, err);
 }
 
 static struct caller client_of(const struct route_call *c, const struct order *order)
@@ -117,9 +113,13 @@ static struct caller client_of(const struct route_call *c, const struct order *o
     struct arena *arena = request_arena(c->r);
     char *tenant = arena_alloc(arena, UUID_TEXT_SIZE);
     uuid_format(scope_tenant(scope_of(c->r)), tenant);
-    struct caller client = {.roles = roles_included(c->caller->roles),
+    struct caller client = {.roles = roles_included(c->caller->roles) & ~(unsigned)ROLE_OPERATOR,
+                            .is_minted = true,
+                            .name = client_name_join(c->caller->name, order->sub, arena),
                             .subject = order->sub,
-                            .minter = c->caller->subject,
+                            .minter = c->caller->name,
+                            .is_of_operator = caller_may(c->caller, ACCESS_OPERATOR),
+                            .rate = c->caller->rate,
                             .tenant = {tenant, UUID_TEXT_SIZE}};
     grant_layers_append(&client.grants, c->caller->grants, order->sub, arena);
     grant_layers_append(&client.grants, order->allow, order->sub, arena);
@@ -136,14 +136,13 @@ struct minted {
 };
 
 /* Signs with the secret of the caller's token, so that withdrawing that secret ends both. */
-static bool minted_sign(const struct route_call *c, const struct order *order,
+static bool minted_sign(const struct route_call *c, const struct caller *client,
                         struct minted *minted, struct err *err)
 {
-    const struct caller client = client_of(c, order);
     const struct uuid id = uuid_v7();
     uuid_format(&id, minted->id);
     json_object *claims = json_object_new_object();
-    client_token_write(&client, claims);
+    client_token_write(client, claims);
     token_stamp(&c->w->settings, minted->issued, minted->expires, claims);
     json_object_object_add(claims, "jti", json_object_new_string_len(minted->id, UUID_TEXT_SIZE));
     BUF_PUT_LITERAL(&minted->token, CLIENT_TOKEN_PREFIX);
@@ -185,10 +184,13 @@ static void order_serve(const struct route_call *c, const struct order *order)
     minted.expires = minted.issued + order->ttl_s;
     if ((double)minted.expires > c->caller->expires)
         minted.expires = (int64_t)c->caller->expires;
-    if (minted.expires <= minted.issued) {
+    const struct caller client = client_of(c, order);
+    if (block_guard_covers(c->w, scope_tenant(scope_of(c->r)), &client)) {
+        admin_answer_coded(c->r, 403, BLOCK_CODE, "that sub is blocked");
+    } else if (minted.expires <= minted.issued) {
         request_add_header(c->r, "WWW-Authenticate", slice_of(GATE_CHALLENGE_INVALID));
         admin_answer_coded(c->r, 401, GATE_TOKEN_EXPIRED, "Token has expired");
-    } else if (!minted_sign(c, order, &minted, &err)) {
+    } else if (!minted_sign(c, &client, &minted, &err)) {
         request_answer_error(c->r, 500, "%s", err.text);
     } else if (minted.token.n > TOKEN_MAX_BYTES) {
         (void)err_set(&err,

@@ -2,6 +2,7 @@
 #include "worker/admission/admission.h"
 
 #include "base/clock.h"
+#include "shm/rates.h"
 #include "shm/tenant_limits.h"
 #include "worker/admission/answer_room.h"
 #include "worker/admission/lines.h"
@@ -233,7 +234,7 @@ static bool ticket_charge(struct ticket *t)
     if (limit == 0 || t->charged)
         return true;
     t->charged = true;
-    return tenant_take_request(t->w->shm, t->tenant, (uint64_t)limit, clock_mono_us());
+    return rates_take(t->w->shm, t->tenant, (struct rate){limit, 1}, 1, clock_mono_us()) == 0;
 }
 
 static void ticket_enter(struct ticket *t, enum work work, void (*start)(struct request *r))

@@ -159,7 +159,7 @@ static struct attributes attributes_read(struct request *r, struct json_value tr
 {
     struct arena *arena = request_arena(r);
     struct uuid id;
-    struct attributes attributes = {.producer = scope_caller(r)->subject_json};
+    struct attributes attributes = {.producer = scope_caller(r)->producer_json};
     if (payload_read_id(arena, "traceId", trace_id, &id))
         attributes.trace_id = payload_quote_id(&id, arena_alloc(arena, UUID_TEXT_SIZE + 2));
     if (json_present(headers))

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "log/block_file.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -32,6 +33,7 @@ enum {
     LIST_CAPPED,
     LIST_BYTE_LIMITED,
     LIST_FILTERED,
+    LIST_BLOCKS,
     LISTS
 };
 
@@ -44,7 +46,8 @@ struct list_poll {
 };
 
 struct queue_lists {
-    const struct slot *slot;
+    struct worker *w;
+    void (*answered)(struct worker *w, uint64_t asked_ms);
     struct pg_step step;
     struct list_poll regular, urgent;
     bool wanted; /* a request waits for the urgent poll */
@@ -58,12 +61,13 @@ struct queue_lists {
     " union all select 2, digest, name, spread from queen.queues_spread_v1($3)"                    \
     " union all select 3, digest, name, 0 from queen.queues_capped_v1($4)"                         \
     " union all select 4, digest, name, bytes from queen.queues_byte_limited_v1($5)"               \
-    " union all select 5, digest, name, 0 from queen.queues_filtered_v1($6)"
+    " union all select 5, digest, name, 0 from queen.queues_filtered_v1($6)"                       \
+    " union all select 6, digest, name, ends_us from queen.blocks_list_v1($7)"
 
 PG_STATEMENT(keyed_statement, "queue_lists", POLL_SQL("queues_encrypted_v1"), PG_INT8, PG_INT8,
-             PG_INT8, PG_INT8, PG_INT8, PG_INT8);
-PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
              PG_INT8, PG_INT8, PG_INT8, PG_INT8, PG_INT8);
+PG_STATEMENT(keyless_statement, "queue_lists_keyless", POLL_SQL("queues_need_key_v1"), PG_INT8,
+             PG_INT8, PG_INT8, PG_INT8, PG_INT8, PG_INT8, PG_INT8);
 
 enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 
@@ -132,8 +136,9 @@ static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
         poll_update_list(&all->lists[which], which, outcome->result);
         all->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
     }
-    list_reads_record(all->slot, poll->asked_ms);
+    list_reads_record(&all->w->slot, poll->asked_ms);
     all->wanted = false;
+    all->answered(all->w, poll->asked_ms);
     return POLL_MS;
 }
 
@@ -145,13 +150,35 @@ static uint64_t urgent_skip(struct pg_job *job)
     return wanted ? 0 : UINT32_MAX;
 }
 
-void queue_lists_start(struct worker *w)
+static void blocks_add(struct slice name, int64_t ends_us, void *entries)
+{
+    const struct listed_queue entry = {table_hash(name, (struct slice){0}), ends_us};
+    buf_put(entries, &entry, sizeof entry);
+}
+
+/* No digest is negative, so the first answer replaces what the file had. */
+static void blocks_recall(const struct settings *settings, struct queue_list *list)
+{
+    struct buf entries = {0};
+    struct err err;
+    if (!block_file_read(settings, blocks_add, &entries, &err))
+        logger_error("worker", "blocks apply only once the database answers: %s", err.text);
+    if (entries.n == 0)
+        return;
+    list->digest = -1;
+    list->entries = (struct listed_queue *)(void *)entries.p;
+    list->count = entries.n / sizeof *list->entries;
+    qsort(list->entries, list->count, sizeof *list->entries, hash_compare);
+}
+
+void queue_lists_start(struct worker *w, void (*answered)(struct worker *w, uint64_t asked_ms))
 {
     const struct pg_statement *statement =
         worker_has_key(w) ? &keyed_statement : &keyless_statement;
     struct queue_lists *all = w->queue_lists = mem_alloc(sizeof *all);
     *all = (struct queue_lists){
-        .slot = &w->slot,
+        .w = w,
+        .answered = answered,
         .step = {statement, poll_build, poll_done, NULL},
         .regular = {.periodic.first = &all->step, .all = all},
         .urgent = {.periodic = {.first = &all->step, .skip = urgent_skip}, .all = all}};
@@ -161,6 +188,8 @@ void queue_lists_start(struct worker *w)
     w->byte_limited_queues = &all->lists[LIST_BYTE_LIMITED];
     w->capped_queues = &all->lists[LIST_CAPPED];
     w->filtered_groups = &all->lists[LIST_FILTERED];
+    w->blocks = &all->lists[LIST_BLOCKS];
+    blocks_recall(&w->settings, w->blocks);
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
     pg_periodic_start(&all->urgent.periodic, w->loop, w->push_lane);
@@ -212,6 +241,17 @@ int64_t queue_list_spread(const struct queue_list *list, struct slice queue)
 {
     const struct listed_queue *entry = queue_list_find(list, queue);
     return entry != NULL ? entry->value : list->fallback;
+}
+
+int64_t queue_list_block_end_us(const struct queue_list *list, struct slice name)
+{
+    const struct listed_queue *entry = queue_list_find(list, name);
+    return entry != NULL ? entry->value : 0;
+}
+
+bool queue_list_is_empty(const struct queue_list *list)
+{
+    return list->count == 0;
 }
 
 bool queue_list_has(const struct queue_list *list, struct slice queue)

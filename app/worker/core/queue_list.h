@@ -1,4 +1,4 @@
-/* The queues that have some option, known without a statement per push.
+/* The queues that have some option, and the blocks, known without a statement per push.
  *
  * Each worker polls the list, which is current for QUEUE_LIST_TRUST_MS from the moment it asked. A
  * call that changes it delays its answer by the same time (call/confirm.h). After that answer,
@@ -12,8 +12,8 @@
 enum { QUEUE_LIST_TRUST_MS = 1000 };
 
 /* Sets the lists of struct worker. No call waits for w->capped_queues, so a change reaches it only
- * with the next poll. */
-void queue_lists_start(struct worker *w);
+ * with the next poll. answered() is called once the lists have the answer of a poll. */
+void queue_lists_start(struct worker *w, void (*answered)(struct worker *w, uint64_t asked_ms));
 
 /* Polls now, instead of at the usual time. */
 void queue_lists_refresh(const struct worker *w);
@@ -33,6 +33,11 @@ int64_t queue_list_byte_limit(const void *list, struct slice queue);
 
 /* The option spread of a queue in the last answer of w->spread_queues; 0 = none. */
 int64_t queue_list_spread(const struct queue_list *list, struct slice queue);
+
+/* When the block of this name (blocks_list_v1) ends, by w->blocks; 0 = there is none. */
+int64_t queue_list_block_end_us(const struct queue_list *list, struct slice name);
+
+bool queue_list_is_empty(const struct queue_list *list);
 
 /* Whether the queue was in the last answer. */
 bool queue_list_has(const struct queue_list *list, struct slice queue);

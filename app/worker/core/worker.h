@@ -17,6 +17,7 @@
 #include "worker/core/scope.h"
 
 struct admission;
+struct block_wait;
 struct cipher;
 struct queue_list;
 struct queue_lists;
@@ -79,13 +80,15 @@ struct worker {
     struct segment_packer *packer;
     struct segment_unpacker *unpacker;
     struct cipher *cipher;
-    struct queue_lists *queue_lists;        /* owns the next five */
+    struct queue_lists *queue_lists;        /* owns the lists below */
     struct queue_list *limited_queues;      /* maxSize is in effect */
     struct queue_list *byte_limited_queues; /* retentionBytes is in effect */
     struct queue_list *capped_queues;       /* have a maxConcurrency */
     struct queue_list *filtered_groups;     /* pairs of a queue and a group */
     struct queue_list *spread_queues;       /* spread differs from that of a new queue */
     struct queue_list *encrypted_queues;    /* without a key: those that other hosts encrypt */
+    struct queue_list *blocks;              /* blocked subjects and suspended tenants */
+    struct block_wait *block_wait;
     struct buf sealing;                     /* scratch: the payload being sealed */
     struct buf hashes;              /* scratch: transaction hashes of the segment being written */
     struct dedup_suspects suspects; /* scratch: of the statement being built */

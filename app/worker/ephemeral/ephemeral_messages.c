@@ -4,6 +4,7 @@
 #include "wire/json_write.h"
 #include "wire/uri.h"
 #include "worker/access/key_guard.h"
+#include "worker/admission/message_rate.h"
 #include "worker/core/payload.h"
 #include "worker/ephemeral/ephemeral.h"
 #include "worker/ephemeral/ephemeral_request.h"
@@ -112,7 +113,7 @@ void ephemeral_handle_push(const struct route_call *c)
     struct ephemeral_push *push = arena_zarray(request_arena(c->r), 1, sizeof *push);
     struct err err;
     if (!ephemeral_admit(c->r, push_read(push, c->r, &err), &push->queue, &err) ||
-        storage_refuses(c->w, c->r))
+        storage_refuses(c->w, c->r) || message_rate_refuses(c->w, c->r, push->count))
         return;
     admin_call_init(&push->call, c->w, c->r, &push_statement, push_build);
     push->call.render = push_render;

@@ -122,7 +122,7 @@ static int body_admit(struct worker *w, struct request *r, const struct binary_b
     else if (!admission_expand(r, expansion.json))
         return PUSH_BINARY_WAITS;
     size_t item_bytes =
-        ITEM_BYTES + scope_caller(r)->subject_json.n + (body->counts_only ? 0 : RESULT_BYTES);
+        ITEM_BYTES + scope_caller(r)->producer_json.n + (body->counts_only ? 0 : RESULT_BYTES);
     return request_reserve(r, body->count * item_bytes + expansion.echoed) ? 0 : overloaded(err);
 }
 

@@ -6,6 +6,7 @@
 #include "wire/json_tree.h"
 #include "wire/json_write.h"
 #include "worker/access/task_guard.h"
+#include "worker/admission/message_rate.h"
 #include "worker/core/observe.h"
 #include "worker/items/flow_params.h"
 #include "worker/items/item_params.h"
@@ -184,6 +185,6 @@ void push_handle(const struct route_call *c)
     route->call.of_encrypted_task = request_is_of_encrypted_task(c->r);
     if (route->call.of_task && !push_has_one_queue(&route->call))
         task_guard_answer_mixed(c->r);
-    else if (request_input_accept(c->r))
+    else if (request_input_accept(c->r) && !message_rate_refuses(c->w, c->r, route->call.count))
         push_call_start(&route->call);
 }

@@ -10,6 +10,7 @@
 #include "worker/access/audit.h"
 #include "worker/access/change_guard.h"
 #include "worker/access/key_guard.h"
+#include "worker/admission/message_rate.h"
 #include "worker/append/push_item.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
@@ -151,7 +152,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
         BUF_PUT_LITERAL(body, ",\"dryRun\":true}");
         return 200;
     }
-    admin_call_next(call, &push_statement, push_build, push_render);
+    if (!message_rate_refuses(call->w, call->r, 1))
+        admin_call_next(call, &push_statement, push_build, push_render);
     return 0;
 }
 

@@ -131,7 +131,7 @@ void sqs_message_store(struct sqs_call *call, const struct sqs_message *message,
     *attributes = (struct attributes){.trace_id = message->trace_id,
                                       .headers = header_list_close(&headers, arena)};
     if (message->source.n == 0) {
-        attributes->producer = scope_caller(call->r)->subject_json;
+        attributes->producer = scope_caller(call->r)->producer_json;
     } else if (message->sender.n > 0) {
         struct buf sender = {0};
         json_write_string(&sender, message->sender);

@@ -2,6 +2,7 @@
 #include "worker/sqs/send.h"
 
 #include "wire/json_write.h"
+#include "worker/admission/message_rate.h"
 #include "worker/items/item_render.h"
 #include "worker/sqs/digest.h"
 #include "worker/sqs/fifo.h"
@@ -85,6 +86,8 @@ void sqs_send_message(struct sqs_call *call)
     if (call->queue->ordered && send->count > 0 && send->outgoing->message.group.n == 0)
         sqs_warn(call, "the queue is ordered, with one message in flight for each partition; for a "
                        "standard queue, configure it with profile jobs");
+    if (message_rate_refuses(call->w, call->r, send->count))
+        return;
     if (send->count == 0) {
         sqs_send_answer(send);
     } else if (call->queue->fifo) {

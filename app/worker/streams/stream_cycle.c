@@ -3,6 +3,7 @@
 #include "log/partition_number.h"
 #include "worker/access/key_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/message_rate.h"
 #include "worker/core/group_activity.h"
 #include "worker/streams/streams.h"
 
@@ -402,6 +403,8 @@ void streams_handle_cycle(const struct route_call *route)
         return;
     if (c->sinks.count > 0 ? storage_refuses(w, r)
                            : c->op_count > 0 && storage_refuses_values(w, r, true))
+        return;
+    if (message_rate_refuses(w, r, c->sinks.count))
         return;
     WORKER_COUNT(w, stream_cycles, 1);
     c->request_id = uuid_v7();

@@ -393,12 +393,12 @@ static void timer_bind_blobs(struct worker *w, const struct timer_ops *ops,
     pg_array_end(params);
 }
 
-bool timer_ops_schedule(const struct timer_ops *ops)
+size_t timer_ops_messages(const struct timer_ops *ops)
 {
+    size_t count = 0;
     for (size_t i = 0; i < ops->count; i++)
-        if (!ops->list[i].cancel)
-            return true;
-    return false;
+        count += !ops->list[i].cancel;
+    return count;
 }
 
 bool timer_ops_refuse(struct worker *w, struct request *r, const struct timer_ops *ops)

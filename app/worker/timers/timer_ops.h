@@ -49,8 +49,13 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
                                    struct request *r, struct timer_ops *out,
                                    struct refusal *refusal);
 
+size_t timer_ops_messages(const struct timer_ops *ops);
+
 /* Whether any of them is a schedule: cancels store nothing. */
-bool timer_ops_schedule(const struct timer_ops *ops);
+static inline bool timer_ops_schedule(const struct timer_ops *ops)
+{
+    return timer_ops_messages(ops) > 0;
+}
 
 /* key_guard_refuses() and size_guard_refuses() for each schedule. True: r was answered. */
 [[nodiscard]] bool timer_ops_refuse(struct worker *w, struct request *r,

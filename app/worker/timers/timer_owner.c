@@ -9,15 +9,22 @@
 
 enum { UNOWNED_MESSAGE_ID, UNOWNED_BLOB };
 
+/* A colon ends the sub, so one within it becomes a slash, which no client's sub has. */
+static void client_write(const struct caller *caller, struct buf *name)
+{
+    BUF_PUT_LITERAL(name, "client:");
+    for (size_t i = 0; i < caller->subject.n; i++)
+        buf_putc(name, caller->subject.p[i] == ':' ? '/' : caller->subject.p[i]);
+    buf_printf(name, ":%.*s", SLICE_WHOLE(caller->minter));
+}
+
 struct timer_owner timer_owner_of(struct worker *w, struct request *r)
 {
     const struct caller *caller = scope_caller(r);
-    struct slice subject = caller->is_minted ? (struct slice){0} : caller->subject;
-    struct slice user = request_head(r)->user;
+    struct slice subject = caller->subject, user = request_head(r)->user;
     struct buf name = {0};
-    if (caller->minter.n > 0) /* a minter can choose any sub, so that alone owns nothing */
-        buf_printf(&name, "client:%.*s:%.*s", SLICE_WHOLE(caller->subject),
-                   SLICE_WHOLE(caller->minter));
+    if (caller->is_minted) /* a minter can choose any sub, so that alone owns nothing */
+        client_write(caller, &name);
     else if (subject.n > 0)
         buf_printf(&name, "sub:%.*s", SLICE_WHOLE(subject));
     else if (user.n > 0)
@@ -51,7 +58,7 @@ static bool is_callers_message(struct worker *w, const struct request *r, struct
     if (!segment_read_frame(w->unpacker, segment, 0, &frame, &err))
         return false;
     payload_open(&frame, &payload);
-    return slice_equal(payload.attributes.producer, scope_caller(r)->subject_json);
+    return slice_equal(payload.attributes.producer, scope_caller(r)->producer_json);
 }
 
 void timer_owner_find_ids(struct timer_owner *owner, struct worker *w, struct request *r,

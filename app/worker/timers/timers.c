@@ -11,6 +11,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/access/task_guard.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/message_rate.h"
 #include "worker/call/admin.h"
 #include "worker/core/payload.h"
 #include "worker/timers/outbox_wait.h"
@@ -246,7 +247,7 @@ void timers_handle_batch(const struct route_call *c)
     call->admin.fail = batch_fail;
     if (!timer_ops_schedule(&call->ops))
         batch_start(&call->admin);
-    else if (!storage_refuses(w, r))
+    else if (!storage_refuses(w, r) && !message_rate_refuses(w, r, timer_ops_messages(&call->ops)))
         key_guard_await(&call->admin, batch_check_task);
 }
 

@@ -69,6 +69,7 @@
 #include "worker/access/id_guard.h"
 #include "worker/ack/ack_restore.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/message_rate.h"
 #include "worker/append/push_prepare.h"
 #include "worker/kv/kv_audit.h"
 #include "worker/items/item_params.h"
@@ -532,6 +533,13 @@ static bool lacks_storage(struct transaction *t)
            storage_refuses_values(t->w, t->r, req->ack_count + req->positions.count > 0);
 }
 
+/* True: the request was answered. Delayed items are not among the timers yet. */
+static bool exceeds_rate(struct transaction *t)
+{
+    const struct txn_request *req = &t->request;
+    return message_rate_refuses(t->w, t->r, req->push_count + timer_ops_messages(&req->timers));
+}
+
 void transaction_handle(const struct route_call *c)
 {
     struct transaction *t = arena_zarray(request_arena(c->r), 1, sizeof *t);
@@ -553,7 +561,7 @@ void transaction_handle(const struct route_call *c)
             transaction_refuse(t);
     } else if (transaction_operation_count(req) == 0) {
         transaction_committed(t, SLICE_LITERAL("{}"));
-    } else if (request_input_accept(t->r) && !lacks_storage(t)) {
+    } else if (request_input_accept(t->r) && !lacks_storage(t) && !exceeds_rate(t)) {
         resume(t);
     }
 }

@@ -4,6 +4,7 @@
 
 #include "fcgi/request_input.h"
 #include "shm/fifo.h"
+#include "worker/access/block_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/core/decline.h"
 #include "worker/wait/waiters.h"
@@ -139,6 +140,12 @@ static void poll_resumed(struct request *r)
 {
     struct long_poll *poll = request_state(r);
     request_unpark(r);
+    enum block block = block_guard_judge(poll->call.w, r, true);
+    if (block != BLOCK_NONE) {
+        poll_leave(poll);
+        block_guard_answer(r, block);
+        return;
+    }
     /* It has found nothing so far, and even its empty answer needs the database. */
     if (decline_is_due(poll->call.w, r)) {
         poll_leave(poll);
@@ -185,4 +192,15 @@ void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queu
         poll_submit(poll);
     else
         poll_park(poll, poll->until_ms);
+}
+
+void long_polls_end_blocked(struct worker *w)
+{
+    struct fair_list *list = FAIR_FIRST_LIST(&w->long_polls, struct fair_list);
+    for (; list != NULL; list = FAIR_NEXT_LIST(list, struct fair_list)) {
+        struct long_poll *poll = FAIR_FIRST(list, struct long_poll);
+        for (; poll != NULL; poll = FAIR_NEXT(poll, struct long_poll))
+            if (!poll->running && block_guard_judge(w, poll->call.r, true) != BLOCK_NONE)
+                poll_schedule(poll, loop_now_ms(w->loop));
+    }
 }

@@ -38,4 +38,7 @@ struct long_poll {
  * a woken poll answers. The poll must not point into the request's body, which parking frees. */
 void long_poll_run(struct long_poll *poll, int64_t wait_ms, const uint64_t *queues, size_t count);
 
+/* Ends the waits of blocked subjects and suspended tenants. */
+void long_polls_end_blocked(struct worker *w);
+
 #endif

@@ -169,7 +169,7 @@ void workers_handle_heartbeat(const struct route_call *c)
     struct beat *b = arena_zarray(request_arena(c->r), 1, sizeof *b);
     *b = (struct beat){.arena = request_arena(c->r), .id = c->names[0], .concurrency = 1};
     admin_call_init(&b->call, c->w, c->r, &beat_statement, beat_build);
-    b->subject = scope_caller(c->r)->subject_json;
+    b->subject = scope_caller(c->r)->producer_json;
     b->call.render = beat_render;
     int status = beat_read(b, &err);
     if (status != 0) {

@@ -54,6 +54,7 @@ const RULES = [
     [/ \/api\/v1\/(system|stats)\//, 'ADMIN'],
     [/^DELETE \/api\/v1\/(consumer-groups|resources|queues|dlq$)/, 'ADMIN'],
     [/\/(end-lease|erase|truncate)$/, 'ADMIN'],
+    [/^(POST|DELETE) \/api\/v1\/blocks$/, 'ADMIN'],
     [/^GET \/api\/v1\/whoami$/, 'ANY_ROLE'],
     [/^POST \/api\/v1\/tokens$/, 'ANY_ROLE'],
     [/^GET \/api\/v1\/(ephemeral\/)?pop/, 'READ_WRITE'],

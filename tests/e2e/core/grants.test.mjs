@@ -210,6 +210,17 @@ describe('grants', () => {
         await assert.rejects(minted('--role', 'admin', '--grant', 'queue=q,queue=r,ops=produce'), /twice/);
     });
 
+    it("refuses limits that stand under a provider's name for them", async () => {
+        const grant = { queue: 'a', ops: ['produce'] };
+        const forms = { grants: [[grant], grant, [], JSON.stringify([grant]), [JSON.stringify(grant)], 'queue=a,ops=produce'], queues: [['a'], 'a', '["a"]'] };
+        for (const [claim, values] of Object.entries(forms)) {
+            for (const name of [`https://queen.example.com/${claim}`, `custom:${claim}`, `extension_${claim}`, `queen-${claim.toUpperCase()}`]) {
+                for (const value of values) assertError(await (await withClaims(c, { [name]: value })).push({ queue: 'q' }), 401, new RegExp(`JWT_${claim.toUpperCase()}_CLAIM`));
+            }
+        }
+        assert.equal((await (await withClaims(c, { migrants: [grant], 'custom:grants': 'read write' })).push({ queue: unique() })).status, 201);
+    });
+
     it('names the setting that a provider with its own claim `grants` needs', async () => {
         for (const grants of [['authorization_code'], 'read write', null, [{ resource: 'files', ops: ['read'] }]])
             assertError(await (await withClaims(c, { grants })).push({ queue: 'q' }), 401, /JWT_GRANTS_CLAIM/);

@@ -58,6 +58,7 @@ const SWITCHES = {
     'POST api/v1/system/maintenance': { enabled: false },
     'POST api/v1/system/maintenance/pop': { enabled: false },
     'POST api/v1/system/kv-timers': { kv: true },
+    'POST api/v1/system/suspensions': { tenant: '7c9e6679-7425-40de-944b-e07fc1f90ae7', suspended: true },
 };
 
 describe('the OpenAPI document', () => {

@@ -13,6 +13,7 @@ const SWITCHES = {
     'POST api/v1/system/maintenance': { enabled: false },
     'POST api/v1/system/maintenance/pop': { enabled: false },
     'POST api/v1/system/kv-timers': { kv: true },
+    'POST api/v1/system/suspensions': { tenant: '7c9e6679-7425-40de-944b-e07fc1f90ae7', suspended: true },
 };
 const REQUESTS = {
     ...byQueue,
@@ -58,8 +59,8 @@ describe('strict handling', () => {
                 const w = changes ? await strictCaller({ 'x-queen-tenant': randomUUID() }) : operator;
                 const state = changes && await snapshot(w);
                 const cases = requests?.(w) ?? [[path, null, SWITCHES[route]]];
-                // Minting needs authentication, and refuses an unknown field in any case (client_tokens.test.mjs).
-                if (route === 'POST api/v1/tokens') return assert.equal((await w.send(method, path, cases[0][2])).status, 409);
+                // These need authentication; client_tokens.test.mjs and blocks.test.mjs send them an unknown field.
+                if (['POST api/v1/tokens', 'POST api/v1/blocks'].includes(route)) return assert.equal((await w.send(method, path, cases[0][2])).status, 409);
                 for (const [target, , body] of cases) {
                     assertRefused(await w.send(method, `${target}${target.includes('?') ? '&' : '?'}colour=red`, body), /colour|query/, target);
                     if (body === undefined) assertRefused(await w.send(method, target, { colour: 'red' }), /colour|body/, target);

@@ -32,3 +32,7 @@ export const stallSpreadPolls = (instance, lock) => patchFunction(instance, 'que
 /* Until the result is called, each append takes a while and raises the queue's maxSize by one. */
 export const makeRoomSlowly = (instance, queue) =>
     beforeWrites(instance, [WRITES.segment], `perform pg_sleep(0.05); update queen.queues set max_size = max_size + 1 where name = ${literal(queue)}`);
+
+/* Makes the last report of `host` so much older, in the database of `instance`. */
+export const ageHostReport = (instance, host, interval) => instance.psql(
+    `update queen.metrics_last set taken_at = taken_at - ${literal(interval)}::interval where instance = ${literal(host.runDir)}`);

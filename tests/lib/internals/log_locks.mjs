@@ -6,6 +6,7 @@ export const STOP_PARTITION_WRITES = 'lock table queen.log_partitions in exclusi
 export const STOP_SEGMENT_WRITES = 'lock table queen.log_segments in exclusive mode';
 export const STOP_CURSOR_WRITES = 'lock table queen.log_consumers in exclusive mode';
 export const STOP_KEY_WRITES = 'lock table queen.kv in exclusive mode';
+export const STOP_TIMER_WRITES = 'lock table queen.log_timers in exclusive mode';
 export const STOP_HOLDER_WRITES = 'lock table queen.lease_holders in exclusive mode';
 export const STOP_QUEUE_DELETIONS = 'lock table queen.queue_deletions in share mode';
 export const STOP_PARTITION_READS = 'lock table queen.log_partitions';

@@ -29,6 +29,8 @@ export const CRASH_SPREAD = 'crash-spread';
 export const SPOOL_HEAD_START = 'spool-head-start';
 /** A host still counts a peer that it no longer sees. A skip also ends this timer while it runs. */
 export const PEER_GRACE = 'peer-grace';
+/** A block's call goes on searching for delayed messages. */
+export const BLOCK_SCAN = 'block-scan';
 
 /** Controls the processes that are started with its `env`. A timer that has started already keeps its length. */
 export class NamedTimers {

@@ -1,5 +1,6 @@
-/* The rate and the polls of tenants, also when their table is full. */
+/* Rates, and the polls of tenants, also when their table is full. */
 #include "shm/layout.h"
+#include "shm/rates.h"
 #include "shm/tenant_limits.h"
 
 #include <setjmp.h>
@@ -40,10 +41,10 @@ static int tear_down(void **)
     return rmdir(run_dir);
 }
 
-static int taken(uint64_t tenant, uint64_t per_second, uint64_t now_us)
+static int taken(uint64_t key, int64_t per_second, uint64_t now_us)
 {
     int n = 0;
-    while (tenant_take_request(shm, tenant, per_second, now_us))
+    while (rates_take(shm, key, (struct rate){per_second, 1}, 1, now_us) == 0)
         n++;
     return n;
 }
@@ -51,19 +52,29 @@ static int taken(uint64_t tenant, uint64_t per_second, uint64_t now_us)
 static void the_rate_allows_a_burst_of_one_second(void **)
 {
     assert_int_equal(taken(1, 30, SECOND_US), 30);
-    assert_int_equal(taken(1 + TENANT_BUCKETS, 30, SECOND_US), 30);
+    assert_int_equal(taken(1 + RATE_BUCKETS, 30, SECOND_US), 30);
     assert_int_equal(taken(1, 30, SECOND_US + SECOND_US / 10), 3);
     assert_int_equal(taken(1, 30, (uint64_t)60 * SECOND_US), 30);
     assert_int_equal(taken(2, 1, SECOND_US), 1);
 }
 
-static void a_full_bucket_refuses_until_a_tenant_is_idle(void **)
+static void a_batch_is_taken_whole_or_told_when_it_fits(void **)
 {
-    uint64_t now = (uint64_t)100 * SECOND_US, last = 3 + (uint64_t)TENANT_CELLS * TENANT_BUCKETS;
-    for (uint64_t tenant = 3; tenant < last; tenant += TENANT_BUCKETS)
-        assert_true(tenant_take_request(shm, tenant, 10, now));
-    assert_int_equal(taken(last, 10, now), 0);
-    assert_int_equal(taken(last, 10, now + SECOND_US / 10), 10);
+    const struct rate per_minute = {600, 60};
+    assert_int_equal(rates_take(shm, 5, per_minute, 590, SECOND_US), 0);
+    assert_int_equal(rates_take(shm, 5, per_minute, 30, SECOND_US), 2 * SECOND_US);
+    assert_int_equal(rates_take(shm, 5, per_minute, 30, (uint64_t)3 * SECOND_US - 1), 1);
+    assert_int_equal(rates_take(shm, 5, per_minute, 30, (uint64_t)3 * SECOND_US), 0);
+}
+
+static void a_full_bucket_forgets_who_owes_least(void **)
+{
+    uint64_t now = (uint64_t)100 * SECOND_US, last = 3 + (uint64_t)2 * RATE_CELLS * RATE_BUCKETS;
+    assert_int_equal(taken(3, 10, now), 10);
+    for (uint64_t key = 3 + RATE_BUCKETS; key < last; key += RATE_BUCKETS)
+        assert_int_equal(rates_take(shm, key, (struct rate){10, 1}, 1, now), 0);
+    assert_int_equal(taken(last, 10, now), 10);
+    assert_int_equal(taken(3, 10, now), 0);
 }
 
 static void polls_add_up_over_workers_and_end_with_them(void **)
@@ -88,7 +99,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_rate_allows_a_burst_of_one_second),
-        cmocka_unit_test(a_full_bucket_refuses_until_a_tenant_is_idle),
+        cmocka_unit_test(a_batch_is_taken_whole_or_told_when_it_fits),
+        cmocka_unit_test(a_full_bucket_forgets_who_owes_least),
         cmocka_unit_test(polls_add_up_over_workers_and_end_with_them),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

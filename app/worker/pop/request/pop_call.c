@@ -45,7 +45,7 @@
  *              running statement. Any other pop that has got no connection by then fails.
  *   stop       The client's library is stopping (wait/pop_stop.h), so the deadline is now.
  *   interrupt  The worker stops or pop maintenance begins, so a long poll is answered empty. So is
- *              a balancer's while the database is away.
+ *              a balancer's while the database is away, and a blocked client's.
  *   left       The client has closed its connection, and the call is freed. But while a statement
  *              runs for it, the call lives on without a client, and hands back the leases that it
  *              gets (deliver/pop_return.h). A lease that was delivered, or whose worker has died,

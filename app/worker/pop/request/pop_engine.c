@@ -1,6 +1,7 @@
 /* Starts the parts of the engine, and passes the worker's events on to them. */
 #include "worker/pop/request/pop_engine.h"
 
+#include "worker/access/block_guard.h"
 #include "worker/core/decline.h"
 #include "worker/pop/claim/pop_line.h"
 #include "worker/pop/claim/pop_named.h"
@@ -81,4 +82,15 @@ static void pop_interrupt_balanced(struct pop_call *call)
 void pop_answer_balanced(struct worker *w)
 {
     pop_visit_waiting(w->pop, pop_interrupt_balanced);
+}
+
+static void pop_interrupt_blocked(struct pop_call *call)
+{
+    if (call->client != NULL && block_guard_judge(call->w, call->client, true) != BLOCK_NONE)
+        pop_call_interrupt(call);
+}
+
+void pop_answer_blocked(struct worker *w)
+{
+    pop_visit_waiting(w->pop, pop_interrupt_blocked);
 }

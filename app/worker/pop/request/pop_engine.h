@@ -17,5 +17,7 @@ void pop_watch_keeper(struct worker *w);
 void pop_answer_parked(struct worker *w);
 /* The same for those that decline_is_due() for, so that their next poll reaches another host. */
 void pop_answer_balanced(struct worker *w);
+/* The same for those of a blocked subject or a suspended tenant. */
+void pop_answer_blocked(struct worker *w);
 
 #endif

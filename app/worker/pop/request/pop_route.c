@@ -2,6 +2,7 @@
 #include "worker/pop/request/pop_route.h"
 
 #include "fcgi/request_input.h"
+#include "worker/access/block_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
 #include "worker/pop/request/pop_call.h"
@@ -42,6 +43,11 @@ static void route_done(struct pop_caller *caller, const struct pop_result *resul
     struct pop_refusal refusal;
     if (pop_filter_is_needed(&route->params, result)) {
         pop_filter_start(route->w, route->r, &route->params, caller);
+        return;
+    }
+    enum block block = block_guard_judge(route->w, route->r, true);
+    if (result->outcome == POP_EMPTY && block != BLOCK_NONE) {
+        block_guard_answer(route->r, block);
         return;
     }
     int status = pop_render_result(&route->rendering, route->r, result, &refusal);

@@ -12,9 +12,11 @@ import { FORMAT_10, OPEN_REPLAYS } from './format_10.mjs';
 import { ABSENT_GROUP, FORMAT_11 } from './format_11.mjs';
 import { FORMAT_12 } from './format_12.mjs';
 import { FORMAT_13 } from './format_13.mjs';
+import { FORMAT_14 } from './format_14.mjs';
 
 // What each release was the first to store. A last entry without a release is that of the current version.
-export const DATA_BY_RELEASE = [FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, FORMAT_9, FORMAT_10, FORMAT_11, FORMAT_12, FORMAT_13];
+export const DATA_BY_RELEASE = [FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, FORMAT_9, FORMAT_10, FORMAT_11, FORMAT_12, FORMAT_13,
+    FORMAT_14];
 
 // The timers of the earlier formats switch firing off, and these need it.
 export const WRITTEN_FIRST = [SKIPPING_SCHEDULE, FLOWS, SKIPPED_FLOW_JOB, UNIQUE_RECEIPT, STRICT_FLOW, OPEN_REPLAYS, ABSENT_GROUP];

@@ -1,0 +1,25 @@
+-- blocks_page_v1: the answer of GET /api/v1/blocks, newest first.
+--
+-- Parameters: p_search  a part of the sub; '' = any
+-- Tables:     blocks (read)
+-- Locks:      none
+create or replace function queen.blocks_page_v1(p_search text, p_limit int, p_offset int)
+returns text
+language sql stable
+as $$
+    with matching as (
+        select block, row_number() over (order by block.created_at desc, block.sub) as place
+        from queen.blocks block
+        where block.tenant = queen.scope_tenant_v1()::uuid
+          and block.sub <> ''
+          and strpos(block.sub, p_search collate "C") > 0
+          and (block.ends_at > now()) is not false
+    )
+    select json_build_object(
+        'blocks', coalesce(
+            json_agg(queen.block_json_v1(matching.block) order by matching.place)
+                filter (where matching.place - p_offset between 1 and p_limit),
+            '[]'),
+        'total', count(*))::text
+    from matching;
+$$;

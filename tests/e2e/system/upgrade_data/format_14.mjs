@@ -1,0 +1,17 @@
+// What 2.1.0 is the first to store.
+import assert from 'node:assert/strict';
+import { get, queen } from './client.mjs';
+
+export const FORMAT_14 = {
+    async 'a block and a suspension'() {
+        const tenant = '7c9e6679-7425-40de-944b-e07fc1f90ae7';
+        await queen.instance.psql(`select queen.block_put_v1(queen.tenant_default_v1()::uuid, 'van', 86400, 'stolen', 'ops'),
+                                          queen.block_put_v1('${tenant}', '', 0, '', '')`);
+        const { blocks } = await get('/api/v1/blocks');
+        assert.equal(blocks[0].reason, 'stolen');
+        return async () => {
+            assert.deepEqual((await get('/api/v1/blocks')).blocks, blocks);
+            assert.deepEqual((await get('/api/v1/system/suspensions')).suspensions.map((row) => row.tenant), [tenant]);
+        };
+    },
+};
