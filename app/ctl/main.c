@@ -24,19 +24,17 @@ enum task {
     TASK_MESSAGES,
     TASK_REPAIR,
     TASK_QUEUES,
+    TASK_CLIENTS,
     TASK_CHECK,
     TASK_OPERATE,
     TASK_ACCESS
 };
 
 static const char *const task_titles[] = {
-    [TASK_DIAGNOSE] = "Find what is stuck",
-    [TASK_MESSAGES] = "Read and send messages",
-    [TASK_REPAIR] = "Repair deliveries",
-    [TASK_QUEUES] = "Manage queues",
-    [TASK_CHECK] = "Check this host",
-    [TASK_OPERATE] = "Operate this host",
-    [TASK_ACCESS] = "Manage access, on this host",
+    [TASK_DIAGNOSE] = "Find what is stuck", [TASK_MESSAGES] = "Read and send messages",
+    [TASK_REPAIR] = "Repair deliveries",    [TASK_QUEUES] = "Manage queues",
+    [TASK_CLIENTS] = "Stop clients",        [TASK_CHECK] = "Check this host",
+    [TASK_OPERATE] = "Operate this host",   [TASK_ACCESS] = "Manage access, on this host",
 };
 
 struct command {
@@ -268,6 +266,19 @@ static const struct command commands[] = {
      "It refuses while a group or reader has not finished them, unless you add --force. A "
      "protected queue needs --override.",
      remote_command},
+    {TASK_CLIENTS, "block",
+     "--sub NAME [--ttl SECONDS] [--reason TEXT] [--cancel-delayed] [--yes] [--undo]",
+     "Refuse a subject's tokens, and all that they have minted.\n"
+     "The block lasts until --undo, or for --ttl. It counts the subject's delayed messages,\n"
+     "and --cancel-delayed deletes them.",
+     remote_command},
+    {TASK_CLIENTS, "blocks", "[--search TEXT] [--limit N] [--offset N]",
+     "List the blocked subjects, newest first.", remote_command},
+    {TASK_CLIENTS, "suspend", "[TENANT] [--reason TEXT] [--timeout SECONDS] [--yes] [--undo]",
+     "Answer a tenant's requests with 503, or list such tenants.\n"
+     "It returns when no host has a request or a spooled push of the tenant left,\n"
+     "and fails after --timeout (60). --yes passes over hosts that are away.",
+     remote_command},
     {TASK_CHECK, "status", "[--json | --upgrade]",
      "Show processes, counters, the ack registry and the database.\n"
      "--upgrade shows only whether an upgrade is unfinished, which gives exit code 1.",
@@ -327,11 +338,13 @@ static const struct command commands[] = {
      "ROLE is admin, read-write, read-only, write-only or, with tenants, operator.\n"
      "--queue confines the token to a queue, or to a prefix such as 'billing.*'.\n"
      "A GRANT is queue=NAME[,partition=NAME][,group=NAME],ops=produce,consume\n"
-     "or {kv=NAMESPACE|timers=QUEUE}[,key=KEY],ops=read,write.",
+     "or {kv=NAMESPACE|timers=QUEUE}[,key=KEY],ops=read,write.\n"
+     "--message-rate 600/m limits its messages, and those of each client that it mints for.",
      mint_command},
-    {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> | id NAME",
+    {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> [--dry-run] [--yes] | id NAME",
      "List the tenants, or delete all data of one.\n"
-     "Deletion cannot be undone. id prints the UUID that JWT_TENANT_FROM_NAME gives a name.",
+     "delete counts and asks, and cannot be undone.\n"
+     "id prints the UUID that JWT_TENANT_FROM_NAME gives a name.",
      tenant_command},
     {TASK_ACCESS, "grant", "ROLE",
      "Let a database role that owns nothing run the broker.\n"
@@ -374,14 +387,14 @@ static void general_help(FILE *out)
         (void)fprintf(out, "  %-12s %.*s\n", command->name, (int)strcspn(command->help, "\n"),
                       command->help);
     }
-    (void)fprintf(out, "\nThe commands from queues to delete work over HTTP and take:\n%s",
+    (void)fprintf(out, "\nThe commands from queues to suspend work over HTTP and take:\n%s",
                   remote_options);
     (void)fputs(
         "\nA TIME is ISO 8601, or relative, such as -1h. SECONDS may have a unit, such as 5m.\n"
         "Commands that work on the local instance must run as the instance's user.\n\n"
         "Exit codes: 0 done; 1 failed, the reason is on stderr; 2 wrong usage;\n"
         "3 the broker is unavailable, or (status) the database cannot be reached;\n"
-        "4 not authorised; 5 no such queue, partition, group, job, timer or schedule.\n",
+        "4 not authorised; 5 no such queue, partition, group, job, timer, schedule or block.\n",
         out);
 }
 
@@ -395,6 +408,7 @@ static const struct {
     {"version", "--version"}, {"purge", "clear or dlq purge"},
     {"rm", "delete"},         {"remove", "delete"},
     {"drop", "delete"},       {"consume", "work"},
+    {"revoke", "block"},      {"unblock", "block --undo"},
 };
 
 static const struct command *command_find(const char *name)

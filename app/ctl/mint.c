@@ -2,9 +2,10 @@
 #include "ctl/mint.h"
 
 #include "auth/accepted.h"
+#include "auth/grant_json.h"
 #include "auth/jose.h"
 #include "auth/roles.h"
-#include "auth/token.h"
+#include "auth/token_limits.h"
 #include "auth/token_sign.h"
 #include "base/logger.h"
 #include "base/uuid.h"
@@ -50,18 +51,32 @@ static bool mint_set_role(const struct settings *settings, json_object *claims, 
     return true;
 }
 
-static void mint_check_queue(const char *queue)
-{
-    const char *doubt = typed_new_queue_doubt(slice_of(queue));
-    if (doubt != NULL)
-        terminal_note("queenctl: warning: --queue \"%s\" has %s", queue, doubt);
-}
-
 static json_object *mint_list(json_object *claims, const char *name)
 {
     if (!json_object_is_type(json_object_object_get(claims, name), json_type_array))
         json_object_object_add(claims, name, json_object_new_array());
     return json_object_object_get(claims, name);
+}
+
+static bool mint_add_queue(const struct settings *settings, json_object *claims, const char *queue,
+                           struct err *err)
+{
+    if (!grant_check_literal(slice_of(queue), false, "--queue", err))
+        return false;
+    const char *doubt = typed_new_queue_doubt(slice_of(queue));
+    if (doubt != NULL)
+        terminal_note("queenctl: warning: --queue \"%s\" has %s", queue, doubt);
+    json_object_array_add(mint_list(claims, settings->jwt_queues_claim),
+                          json_object_new_string(queue));
+    return true;
+}
+
+static bool mint_set_rate(const struct settings *settings, json_object *claims, const char *text,
+                          struct err *err)
+{
+    mint_set_text(claims, settings->jwt_rate_claim, slice_of(text));
+    return token_rate_parse(text, &(struct rate){0}) ||
+           err_set(err, "--message-rate must be " TOKEN_RATE_RULE);
 }
 
 /* The queues claim, even if empty, keeps a host that does not read the grants from allowing all. */
@@ -99,13 +114,10 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
                         struct err *err)
 {
     static const struct option options[] = {
-        {"role", required_argument, NULL, 'r'},
-        {"sub", required_argument, NULL, 's'},
-        {"ttl", required_argument, NULL, 'l'},
-        {"queue", required_argument, NULL, 'q'},
-        {"tenant", required_argument, NULL, 't'},
-        {"grant", required_argument, NULL, 'g'},
-        {0},
+        {"role", required_argument, NULL, 'r'},         {"sub", required_argument, NULL, 's'},
+        {"ttl", required_argument, NULL, 'l'},          {"queue", required_argument, NULL, 'q'},
+        {"tenant", required_argument, NULL, 't'},       {"grant", required_argument, NULL, 'g'},
+        {"message-rate", required_argument, NULL, 'm'}, {0},
     };
     const char *role = "", *subject = "";
     int64_t now = time(NULL), ttl = (int64_t)MINT_DEFAULT_DAYS * DAY_SECONDS;
@@ -119,9 +131,12 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
             subject = optarg;
             break;
         case 'q':
-            mint_check_queue(optarg);
-            json_object_array_add(mint_list(claims, settings->jwt_queues_claim),
-                                  json_object_new_string(optarg));
+            if (!mint_add_queue(settings, claims, optarg, err))
+                return false;
+            break;
+        case 'm':
+            if (!mint_set_rate(settings, claims, typed_plain(slice_of(optarg), optarg), err))
+                return false;
             break;
         case 'g':
             if (!mint_add_grant(settings, claims, optarg, err))
@@ -139,7 +154,7 @@ static bool mint_claims(const struct settings *settings, int argc, char **argv, 
         default:
             if (option == '?' && optopt == 0)
                 (void)usage_unknown("token", "option", slice_of(argv[optind - 1]),
-                                    "--role --sub --ttl --queue --grant --tenant");
+                                    "--role --sub --ttl --queue --grant --tenant --message-rate");
             return err_set(err, "unknown option or missing value: %.*s",
                            (int)strcspn(argv[optind - 1], "= "), argv[optind - 1]);
         }

@@ -44,8 +44,9 @@ json_object *mint_grant_parse(const char *text, struct err *err)
     struct arena arena = {0};
     bool is_json = *text == '{';
     json_object *grant = is_json ? jose_parse(slice_of(text)) : json_tree_new();
+    struct grant_layer layer = {0};
     bool is_valid = (is_json || items_add(grant, text, &arena, err)) &&
-                    grant_read(grant, &(struct grant_layer){0}, &arena, err);
+                    grant_read(grant, &layer, &arena, err) && grant_check_literals(&layer, err);
     arena_free(&arena);
     if (is_valid)
         return grant;

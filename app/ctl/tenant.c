@@ -96,11 +96,45 @@ static bool tenant_delete_steps(PGconn *pg, const char *tenant, struct tally *ta
     }
 }
 
-static int tenant_delete(const struct settings *settings, PGconn *pg, const struct uuid *id)
+struct deletion {
+    struct uuid tenant;
+    bool is_dry_run, is_agreed;
+};
+
+/* Prints what the tenant has. False: the count has failed. */
+static bool tenant_count(PGconn *pg, const char *tenant, bool *has_data)
+{
+    PGresult *rows =
+        tenant_query(pg, "select * from queen.tenants_list_v1() t where t.tenant = $1", tenant);
+    if (rows == NULL)
+        return false;
+    *has_data = PQntuples(rows) > 0;
+    struct buf counts = {0};
+    for (int col = 1; *has_data && col < PQnfields(rows); col++)
+        buf_printf(&counts, "%s%s %s", col > 1 ? ", " : "", PQfname(rows, col),
+                   PQgetvalue(rows, 0, col));
+    if (*has_data)
+        terminal_note("To delete permanently: %.*s.", SLICE_WHOLE(buf_slice(&counts)));
+    buf_free(&counts);
+    PQclear(rows);
+    return true;
+}
+
+static int tenant_delete(const struct settings *settings, PGconn *pg, const struct deletion *order)
 {
     char tenant[UUID_TEXT_SIZE + 1] = {0};
     struct tally tally = {0};
-    uuid_format(id, tenant);
+    bool has_data;
+    uuid_format(&order->tenant, tenant);
+    if (!tenant_count(pg, tenant, &has_data))
+        return CTL_FAILED;
+    if (order->is_dry_run) {
+        if (!has_data)
+            (void)printf("tenant %s has no data\n", tenant);
+        return CTL_OK;
+    }
+    if (has_data && !terminal_confirm(order->is_agreed))
+        return CTL_FAILED;
     local_audit_open(settings);
     tenant_audit(tenant, "started", &tally);
     bool finished = tenant_delete_steps(pg, tenant, &tally);
@@ -125,11 +159,30 @@ static int tenant_explain_usage(int argc, char **argv)
     const char *action = argc > 1 ? argv[1] : "";
     if (strcmp(action, "list") == 0)
         (void)usage_unknown("tenant list", "option", slice_of(argv[argc - 1]), "--json");
-    else if (strcmp(action, "delete") == 0 || strcmp(action, "id") == 0)
-        (void)terminal_error("tenant %s takes one argument and no option", action);
+    else if (strcmp(action, "delete") == 0)
+        (void)terminal_error("tenant delete takes one UUID, and --dry-run or --yes");
+    else if (strcmp(action, "id") == 0)
+        (void)terminal_error("tenant id takes one argument and no option");
     else
         usage_unknown_action(argc, argv, "list delete id");
     return CTL_USAGE;
+}
+
+/* Reads what follows the word delete. Returns the tenant's argument, or NULL for wrong usage. */
+static const char *deletion_read(int argc, char **argv, struct deletion *order)
+{
+    const char *tenant = NULL;
+    for (int i = 2; i < argc; i++) {
+        if (strcmp(argv[i], "--dry-run") == 0)
+            order->is_dry_run = true;
+        else if (strcmp(argv[i], "--yes") == 0 || strcmp(argv[i], "-y") == 0)
+            order->is_agreed = true;
+        else if (tenant == NULL && *argv[i] != '-')
+            tenant = argv[i];
+        else
+            return NULL;
+    }
+    return tenant;
 }
 
 int tenant_command(const struct settings *settings, int argc, char **argv)
@@ -138,12 +191,14 @@ int tenant_command(const struct settings *settings, int argc, char **argv)
         return tenant_print_id(argv[2]);
     bool json = argc == 3 && strcmp(argv[2], "--json") == 0;
     bool list = (argc == 2 || json) && strcmp(argv[1], "list") == 0;
-    struct uuid tenant;
+    struct deletion deletion = {0};
     struct err err;
-    if (!list && (argc != 3 || strcmp(argv[1], "delete") != 0))
+    const char *tenant =
+        argc > 1 && strcmp(argv[1], "delete") == 0 ? deletion_read(argc, argv, &deletion) : NULL;
+    if (!list && tenant == NULL)
         return tenant_explain_usage(argc, argv);
-    if (!list && !uuid_read(slice_of(argv[2]), &tenant)) {
-        logger_error("tenant", "the tenant must be a UUID, found \"%s\"", argv[2]);
+    if (!list && !uuid_read(slice_of(tenant), &deletion.tenant)) {
+        logger_error("tenant", "the tenant must be a UUID, found \"%s\"", tenant);
         return CTL_USAGE;
     }
     PGconn *pg = ctl_connect(settings, &err);
@@ -151,7 +206,7 @@ int tenant_command(const struct settings *settings, int argc, char **argv)
         logger_error("database", "%s", err.text);
         return CTL_FAILED;
     }
-    int code = list ? tenant_list(pg, json) : tenant_delete(settings, pg, &tenant);
+    int code = list ? tenant_list(pg, json) : tenant_delete(settings, pg, &deletion);
     PQfinish(pg);
     return code;
 }

@@ -45,5 +45,8 @@
 [[nodiscard]] bool command_dlq_replay(struct client *client, const struct options *options);
 [[nodiscard]] bool command_dlq_purge(struct client *client, const struct options *options);
 [[nodiscard]] bool command_dlq_add(struct client *client, const struct options *options);
+[[nodiscard]] bool command_block(struct client *client, const struct options *options);
+[[nodiscard]] bool command_blocks(struct client *client, const struct options *options);
+[[nodiscard]] bool command_suspend(struct client *client, const struct options *options);
 
 #endif

@@ -13,6 +13,7 @@
 #include "ctl/remote/usage.h"
 #include "wire/duration.h"
 #include "wire/json_write.h"
+#include "wire/rate.h"
 #include "wire/typed.h"
 #include "wire/utf8.h"
 
@@ -62,22 +63,14 @@ static void setting_write_words(struct buf *out, const char *text)
     buf_putc(out, ']');
 }
 
-/* Reads "100/60", "100/5m" or "100/m". */
-static bool setting_write_rate(struct arena *arena, struct buf *out, const char *text)
+/* A plain number goes to the broker as it is. */
+static bool setting_write_rate(struct buf *out, const char *text)
 {
-    static const char digits[] = "0123456789";
-    size_t messages = strspn(text, digits);
-    if (messages == 0 || text[messages] != '/')
+    struct rate rate;
+    if (strchr(text, '/') == NULL || !rate_parse(text, &rate))
         return false;
-    const char *period = text + messages + 1;
-    size_t length = strspn(period, digits);
-    int64_t seconds = strtoll(period, NULL, 10);
-    if ((length == 0 || period[length] != '\0') &&
-        !duration_parse(answer_format(arena, "%s%s", strpbrk(period, digits) ? "" : "1", period),
-                        DURATION_SECOND_MS, &seconds))
-        return false;
-    buf_printf(out, "{\"messages\":%lld,\"perSeconds\":%lld}", strtoll(text, NULL, 10),
-               (long long)seconds);
+    buf_printf(out, "{\"messages\":%lld,\"perSeconds\":%lld}", (long long)rate.count,
+               (long long)rate.seconds);
     return true;
 }
 
@@ -115,7 +108,7 @@ static void setting_write_value(struct arena *arena, struct buf *out, struct jso
     if (is_json &&
         (strcmp(type, "string") != 0 || json.type == JSON_STRING || json.type == JSON_NULL))
         buf_put_slice(out, json.raw);
-    else if (strcmp(type, "rate") != 0 || !setting_write_rate(arena, out, text))
+    else if (strcmp(type, "rate") != 0 || !setting_write_rate(out, text))
         json_write_string(out, slice_of(text));
 }
 

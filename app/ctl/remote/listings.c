@@ -1,4 +1,5 @@
-/* The commands that print one page of a listing: queues, lag, workers, dlq list and dlq reasons. */
+/* The commands that print one page of a listing: queues, lag, workers, blocks, dlq list and dlq
+ * reasons. */
 #include "base/clock.h"
 #include "base/exit_code.h"
 #include "ctl/remote/columns.h"
@@ -53,6 +54,12 @@ static const struct column worker_columns[] = {
     {"QUEUES", "queues", COLUMN_JSON},
     {"STUCK ON", "stuckQueues", COLUMN_NAMES},
     {0},
+};
+
+static const struct column block_columns[] = {
+    {"SUB", "sub", COLUMN_NAME},        {"SINCE", "createdAt", COLUMN_NAME},
+    {"UNTIL", "endsAt", COLUMN_NAME},   {"BY", "createdBy", COLUMN_NAME},
+    {"REASON", "reason", COLUMN_PROSE}, {0},
 };
 
 static const struct column lease_columns[] = {
@@ -177,6 +184,12 @@ bool command_lag(struct client *client, const struct options *options)
         ok = listing_show(client, options, &groups) || client->exit_code == CTL_DEGRADED;
     }
     return ok;
+}
+
+bool command_blocks(struct client *client, const struct options *options)
+{
+    const struct listing blocks = {"blocks", "blocks", "blocks", block_columns, NULL};
+    return listing_show(client, options, &blocks);
 }
 
 bool command_workers(struct client *client, const struct options *options)

@@ -29,7 +29,7 @@
 #define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
 #define NAME_OPTIONS                                                                               \
     (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) |        \
-     OPT(FLOW))
+     OPT(FLOW) | OPT(SUB))
 
 #define FLOW_RULES (OPT(FLOW_CONCURRENCY) | OPT(FLOW_COOLDOWN) | OPT(FLOW_AFTER))
 
@@ -108,6 +108,10 @@ static const struct {
     [OPT_RETRIES] = {"retries", .flag = true},
     [OPT_FORCE] = {"force", .flag = true},
     [OPT_BEFORE_OFFSET] = {"before-offset", .max = (INT64_C(1) << 53) - 1},
+    [OPT_SUB] = {.name = "sub"},
+    [OPT_TTL] = {"ttl", .min = 1, .max = 3650 * 86400, .seconds = true},
+    [OPT_CANCEL_DELAYED] = {"cancel-delayed", .flag = true},
+    [OPT_UNDO] = {"undo", .flag = true},
 };
 
 static bool options_is_state(const char *value)
@@ -374,7 +378,8 @@ option_set options_taken(const struct syntax *syntax)
 
 bool options_start_with_queue(const char *command)
 {
-    return strcmp(command, "apply") != 0 && strcmp(command, "progress") != 0;
+    return strcmp(command, "apply") != 0 && strcmp(command, "progress") != 0 &&
+           strcmp(command, "suspend") != 0;
 }
 
 bool options_parse(const struct syntax *syntax, int argc, char **argv, struct options *out)

@@ -76,6 +76,10 @@ enum option_id {
     OPT_ALL_GROUPS,
     OPT_CANCELLED_ID,
     OPT_RETRIES,
+    OPT_SUB,
+    OPT_TTL,
+    OPT_CANCEL_DELAYED,
+    OPT_UNDO,
     OPT_COUNT,
 };
 

@@ -113,6 +113,15 @@ static const struct remote {
       {OPT(ONLY_FAILED_GROUP), OPT(CAUSE), OPT(ALL_GROUPS)}}},
     {"dlq", "purge", command_dlq_purge, {1, 1, LETTERS | CHANGE, 0, {OPT(CAUSE)}}},
     {"dlq", "add", command_dlq_add, {1, 1, CHANGE | OPT(REASON), CURSOR, {OPT(END_LEASE)}}},
+    {"block",
+     NULL,
+     command_block,
+     {0, 0, OPT(TTL) | OPT(REASON) | OPT(CANCEL_DELAYED) | OPT(UNDO) | OPT(YES), OPT(SUB), {0}}},
+    {"blocks", NULL, command_blocks, {0, 0, PAGE | OPT(SEARCH), 0, {0}}},
+    {"suspend",
+     NULL,
+     command_suspend,
+     {0, 1, OPT(REASON) | OPT(TIMEOUT) | OPT(UNDO) | OPT(YES), 0, {0}}},
 };
 
 static int remote_run(const struct remote *remote, int argc, char **argv)

@@ -17,6 +17,7 @@ import { SECRET, sign } from '../../lib/tokens.mjs';
 const V1 = '/api/v1';
 const QUEUE = 'shop.orders';
 const DEFAULT_TENANT = '00000000-0000-0000-0000-000000000001';
+const SUSPENDED = randomUUID();
 const PAST = '2020-01-01T00:00:00Z';
 const position = (partition, offset, consumerGroup = 'g') => ({ queue: QUEUE, consumerGroup, partition, offset });
 const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, group: 'g', partition: w.mark, transaction_id: 'dead', dlq_id: w.letterId });
@@ -24,6 +25,8 @@ const replayed = (w) => ({ message: 'dlq.replay', count: '1', queue: QUEUE, grou
 /* For a populated tenant: [target, body, fields of the last line]. */
 const audited = {
     'POST api/v1/tokens': () => [`${V1}/tokens`, { sub: 'd1', ttlSeconds: 60 }, { message: 'token.mint', count: '1', sub: 'd1', expires_in: '60' }],
+    'POST api/v1/blocks': () => [`${V1}/blocks`, { sub: 'd1' }, { message: 'block.add', count: '1', sub: 'd1' }],
+    'DELETE api/v1/blocks': () => [`${V1}/blocks?sub=d1`, undefined, { message: 'block.remove', count: '0', sub: 'd1' }],
     'POST api/v1/configure': () => [`${V1}/configure`, { queue: QUEUE, options: { retryLimit: 9 } }, { message: 'queue.configure', count: '1', queue: QUEUE }],
     'POST api/v1/definitions': () => [`${V1}/definitions`, { queues: { defined: {} } }, { message: 'queue.configure', count: '11', queue: 'defined' }],
     'POST api/v1/workers/:/definitions': () => [`${V1}/workers/w/definitions`, { queues: { worked: {} } }, { message: 'queue.configure', count: '11', queue: 'worked', worker_id: 'w' }],
@@ -103,12 +106,13 @@ const switches = {
     'POST api/v1/system/maintenance': [{ enabled: false }, { message: 'maintenance.set', count: '1', switch: 'push', enabled: 'false' }],
     'POST api/v1/system/maintenance/pop': [{ enabled: false }, { message: 'maintenance.set', count: '1', switch: 'pop', enabled: 'false' }],
     'POST api/v1/system/kv-timers': [{ kv: true, timersFire: true }, { message: 'switches.set', count: '2', kv: 'true', timers_fire: 'true' }],
+    'POST api/v1/system/suspensions': [{ tenant: SUSPENDED, suspended: true }, { message: 'tenant.suspend', count: '1', of_tenant: SUSPENDED }],
 };
 
 const exempt = {
     'only reads': ['POST api/v1/fetch', 'POST api/v1/fetch/offsets', 'POST api/v1/partitions/changed', 'POST api/v1/feed', 'POST api/v1/resources/kv/list',
         'POST streams/v1/state/get', 'POST streams/v1/state/partitions', 'GET api/v1/system/maintenance', 'GET api/v1/system/maintenance/pop',
-        'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state'],
+        'GET api/v1/system/kv-timers', 'GET api/v1/system/shared-state', 'GET api/v1/system/suspensions'],
     'stores data': ['POST api/v1/push', 'POST api/v1/ephemeral/push', 'POST api/v1/traces', 'PUT api/v1/kv/:/*'],
     'is part of consuming a message': ['POST api/v1/ack', 'POST api/v1/ack/batch', 'POST api/v1/lease/:/extend', 'POST api/v1/ephemeral/ack',
         'POST api/v1/pop/queues', 'POST api/v1/jobs/:/:/progress', 'POST api/v1/workers/:',
@@ -283,7 +287,7 @@ describe('the audit log', () => {
 
     it('records queenctl tenant delete in the run directory', async () => {
         const w = await populate(await admin());
-        await c.instance.queenctl('tenant', 'delete', w.tenant.toUpperCase());
+        await c.instance.queenctl('tenant', 'delete', '--yes', w.tenant.toUpperCase());
         const lines = parse(fs.readFileSync(`${c.instance.runDir}/queen.log`, 'utf8')).filter((line) => line.tenant === w.tenant);
         assert.deepEqual(lines.map((line) => line.outcome), ['started', 'done']);
         assertHas(lines[1], { message: 'tenant.delete', address: 'local', count: '7', queues: '1', ephemeral_queues: '1', keys: '3', streams: '1', traces: '1' });

@@ -41,7 +41,41 @@ describe('client tokens', () => {
         assert.equal((await device.push({ queue, partition: 'd1' })).status, 201);
         assertDenied(await device.push({ queue, partition: 'd10' }));
         for (const partition of ['backend', '{sub}']) assertDenied(await backend.push({ queue, partition }), /\{sub\}/);
-        assert.equal((await device.ok('GET', `${V1}/pop/queue/${queue}/partition/d1`)).messages[0].producerSub ?? null, null);
+        assert.equal((await device.ok('GET', `${V1}/pop/queue/${queue}/partition/d1`)).messages[0].producerSub, 'backend/~d1');
+    });
+
+    it('gives its messages a producerSub that nobody else can produce', async () => {
+        const queue = unique(), admin = await withClaims(c, {});
+        const pairs = [['auth0|1', 'user:7'], ['a', 'b:c'], ['a:b', 'c'], ['spiffe://x/a', 'auth0|2'], [undefined, 'van'], [undefined, 'van']];
+        for (const [minter, sub] of pairs) await (await mint(c, await withClaims(c, { sub: minter, jti: unique() }), { sub })).push({ queue });
+        const producers = (await admin.ok('GET', `${V1}/pop/queue/${queue}`)).messages.map((message) => message.producerSub);
+        assert.deepEqual(producers.slice(0, 4), ['auth0|1/~user:7', 'a/~b:c', 'a:b/~c', 'spiffe://x/a/~auth0|2']);
+        assert.match(producers[4], /^token:[0-9a-f]{16}\/~van$/);
+        assert.notEqual(producers[4], producers[5]);
+        assertError(await (await withClaims(c, { sub: 'a/~b:c' })).push({ queue }), 401, /sub must/);
+        assert.equal((await (await withClaims(c, { sub: 'https://example.com/~ada/' })).push({ queue })).status, 201);
+    });
+
+    it("keeps a sub with a colon out of others' prefixes and timers", async () => {
+        const queue = unique(), ops = ['produce'];
+        assertRefusal(await ask(await withClaims(c, { grants: [{ queue, partition: '{sub}:*', ops }] }), { sub: 'user:7' }), 400, 'invalid_request', /sub cannot have/);
+        const backend = await withClaims(c, {});
+        assertRefusal(await ask(backend, { sub: 'a|b', allow: [{ queue, partition: '{sub}-|*', ops }] }), 400, 'invalid_request', /sub cannot have/);
+        await mint(c, backend, { sub: 'user:7', allow: [{ queue, partition: '{sub}/*', ops }] });
+
+        const body = { operations: [{ op: 'schedule', queue, timerKey: 'k', delayMs: 3600000, data: 1 }] };
+        const client = async (sub, minter) => mint(c, await withClaims(c, { role: 'write-only', sub: minter }), { sub });
+        await (await client('a', 'b:c')).ok('POST', `${V1}/timers`, body);
+        assert.equal((await (await client('a:b', 'c')).send('POST', `${V1}/timers`, body)).json.reason, 'timers_not_owner');
+    });
+
+    it('refuses to sign a wildcard or placeholder that would be taken literally', async () => {
+        const token = (...args) => c.instance.queenctl('token', '--role', 'admin', ...args);
+        await assert.rejects(token('--queue', '*.events'), /--queue may have \* only at its end/);
+        await assert.rejects(token('--queue', 'tel.{sub}'), /--queue has \{sub\}/);
+        for (const partition of ['{user}', '${USER}', '{{ van }}', '{sub}/{Sub}']) await assert.rejects(token('--grant', `queue=q,partition=${partition},ops=produce`), /partition has \{/);
+        await token('--queue', '{def*', '--grant', 'queue=q,partition={sub}/*,ops=produce');
+        assertRefusal(await ask(await withClaims(c, {}), { sub: 'd1', allow: [{ queue: 'q', partition: '{user}', ops: ['produce'] }] }), 400, 'invalid_request', /\{user\}/);
     });
 
     it("has at most its minter's role, queues, tenant and lifetime", async () => {

@@ -116,6 +116,7 @@ describe('identity providers', () => {
         assertError(await push(user({ queen_role: 'read-write', tenant_id, queues: [queue] })), 403, /queues claim/);
         assert.deepEqual(await queues(user({ queen_role: 'admin', tenant_id })), [queue]);
         assert.deepEqual(await queues(user({ queen_role: 'admin', tenant_id: randomUUID() })), []);
+        await assertLimits((name, value) => user({ queen_role: 'read-write', tenant_id, [name]: value }));
         assertError(await push(user({ queen_role: 'admin', tenant_id: null })), 401, /the tenant/);
         assertError(await push(user({ queen_role: 'admin' }, { user_metadata: { tenant_id } })), 401, /JWT_TENANT_CLAIM/);
         for (const target of ['resources/queues', 'status', 'system/maintenance']) {
@@ -133,6 +134,15 @@ describe('identity providers', () => {
         assertError(await push(token({ scp: 'User.Read Queen.Read' })), 403, /Insufficient/);
     });
 
+    /* tokenWith(name, value) puts a claim where the recipe says. */
+    async function assertLimits(tokenWith) {
+        const queue = unique();
+        for (const token of [tokenWith('queues', [queue]), tokenWith('grants', [{ queue, ops: ['produce'] }]), tokenWith('message_rate', '1/d')]) {
+            assert.equal((await push(token, queue)).status, 201);
+            assert.match((await push(token)).json.code, /^(scope_denied|client_rate_limited)$/);
+        }
+    }
+
     it('Cognito', async () => {
         await apply(local('Cognito'));
         const token = issuer({ iss: 'https://cognito-idp.eu-west-1.amazonaws.com/POOL_ID', token_use: 'access', scope: 'queen/read queen/write' });
@@ -140,6 +150,7 @@ describe('identity providers', () => {
         assert.equal((await who(token({ client_id: 'SECOND_CLIENT_ID' }))).role, 'read-only');
         assert.equal((await who(token({ client_id: 'FIRST_CLIENT_ID', 'cognito:groups': ['queen-admins'] }))).role, 'admin');
         assertError(await push(token({ client_id: 'OTHER_CLIENT_ID' })), 401, /audience/);
+        await assertLimits((name, value) => token({ client_id: 'FIRST_CLIENT_ID', [`custom:${name}`]: typeof value === 'string' ? value : JSON.stringify(value) }));
     });
 
     it('Auth0', async () => {
@@ -151,6 +162,8 @@ describe('identity providers', () => {
         assert.equal((await push(member('org_a1b2c3'), queue)).status, 201);
         assert.deepEqual(await queues(member('org_other')), []);
         assertError(await push(member('org_a1b2c3', { 'https://queen.example.com/queues': ['mail'] }), queue), 403, /queues claim/);
+        await assertLimits((name, value) => member('org_a1b2c3', { [`https://queen.example.com/${name}`]: value }));
+        assertError(await push(token({ permissions: ['queen:operate'], 'https://queen.example.com/org_id': 'a' })), 401, /JWT_TENANT_CLAIM/);
         const { headers } = bearer(await token({ permissions: ['queen:operate'] }));
         const listing = await queen.get('/api/v1/resources/queues', { headers: { ...headers, 'X-Queen-Tenant': id } });
         assert.deepEqual(listing.json.queues.map(({ name }) => name), [queue]);

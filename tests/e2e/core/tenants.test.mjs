@@ -159,12 +159,12 @@ describe('tenants', () => {
         assert.deepEqual([await groupOptions(w), await groupOptions(named)], [{ g: { retryLimit: 7 } }, undefined]);
         const all = await list();
         assert.match(await c.instance.queenctl('tenant', 'list'), new RegExp(`^${w.id} +2 +3 +3 +2 +1 +1$`, 'm'));
-        assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /deleted/);
+        assert.match(await c.instance.queenctl('tenant', 'delete', '--yes', w.id), /deleted/);
         assert.deepEqual(await list(), all.filter((row) => row.tenant !== w.id));
         assert.deepEqual(await streamStateValues(c.instance, w.queryId), []);
-        assert.match(await c.instance.queenctl('tenant', 'delete', w.id), /has no data/);
-        await assert.rejects(c.instance.queenctl('tenant', 'delete', DEFAULT), /default tenant cannot be deleted/);
-        await assert.rejects(c.instance.queenctl('tenant', 'delete', 'acme'), /must be a UUID/);
+        assert.match(await c.instance.queenctl('tenant', 'delete', '--yes', w.id), /has no data/);
+        await assert.rejects(c.instance.queenctl('tenant', 'delete', '--yes', DEFAULT), /default tenant cannot be deleted/);
+        await assert.rejects(c.instance.queenctl('tenant', 'delete', '--yes', 'acme'), /must be a UUID/);
         await assertApart('GET api/v1/messages', await populate(tenant(w.id)), [w]);
         assert.equal(await groupOptions(w), undefined);
     });

@@ -76,7 +76,7 @@ describe('the feed', () => {
         await tenant.call('POST', 'configure', { queue: 'expired', options: { retentionEnabled: true, retentionSeconds: 1 } });
         await until(async () => await feedSegments(c.instance, tenant.id) === 1, 'the entries are purged');
         assert.deepEqual(await tenant.entries(), before.slice(-1));
-        await c.instance.queenctl('tenant', 'delete', tenant.id);
+        await c.instance.queenctl('tenant', 'delete', '--yes', tenant.id);
         assert.equal(await feedRows(c.instance, tenant.id), 0);
     });
 

@@ -32,7 +32,7 @@ describe('the reading queues of a tenant', () => {
     it('go with their tenant, and those of another stay', async () => {
         const [leaving, staying] = [await tenantWithChain(), await tenantWithChain()];
         await passEvent(leaving);
-        assert.match(await c.instance.queenctl('tenant', 'delete', leaving.tenant), /deleted/);
+        assert.match(await c.instance.queenctl('tenant', 'delete', '--yes', leaving.tenant), /deleted/);
         assert.deepEqual(await leaving.ok('GET', '/api/v1/export'), { queues: {} });
         await passEvent(staying);
         await leaving.ok('POST', '/api/v1/apply', CHAIN);

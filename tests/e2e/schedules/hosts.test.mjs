@@ -257,7 +257,7 @@ describe('schedules on two hosts', () => {
         await until(() => audited().length >= 3, 'the audit lines are written', PATIENCE_MS);
         assert.deepEqual(audited().map((line) => /schedule\.\w+/.exec(line)[0]), ['schedule.put', 'schedule.put', 'schedule.delete']);
 
-        await c.instance.queenctl('tenant', 'delete', ours);
+        await c.instance.queenctl('tenant', 'delete', '--yes', ours);
         assert.deepEqual((await listed(alice)).schedules, []);
         assert.equal((await show(keyed, queue, 'k', other)).payload, 2);
     });

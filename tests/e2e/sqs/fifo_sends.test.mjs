@@ -153,7 +153,7 @@ describe('sends to a FIFO queue', () => {
         assert.equal((await c.queen.get(`/api/v1/resources/queues/${queue.name}`)).status, 404);
 
         const tenant = randomUUID(), own = await (await create(c.sqs.with({ headers: { 'X-Queen-Tenant': tenant } }))).send('a');
-        await c.instance.queenctl('tenant', 'delete', tenant);
+        await c.instance.queenctl('tenant', 'delete', '--yes', tenant);
         assert.equal(await countFifoKeys(c.instance, [MessageId, own.MessageId]), 0);
         assert.equal(await countFifoKeys(c.instance, [kept.MessageId]), 1);
     });

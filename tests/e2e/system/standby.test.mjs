@@ -183,7 +183,7 @@ const CALLS = {
     'tenant-delete': {
         statement: /^queenctl.* commit$/m,
         prepare: () => addQueueRow(queen.instance, `${TENANT}/q`),
-        send: () => queen.instance.queenctl('tenant', 'delete', TENANT).then((text) => ({ status: 200, text }), () => ({ status: 503 })),
+        send: () => queen.instance.queenctl('tenant', 'delete', '--yes', TENANT).then((text) => ({ status: 200, text }), () => ({ status: 503 })),
         check: async () => assert.ok(!(await queen.instance.queenctl('tenant', 'list')).includes(TENANT)),
     },
     'group-delete': {
