@@ -4,6 +4,7 @@ import { ApiError, get } from './core/api.js';
 import { errorText } from './core/format.js';
 import { session } from './core/session.js';
 import { accountControls, signInPage } from './pages/account.js';
+import { blocksPage } from './pages/blocks.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
 import { flowPage } from './pages/flow.js';
 import { groupPage } from './pages/group.js';
@@ -46,6 +47,7 @@ const SECTIONS = [
     { title: 'Timers', pages: { timers: timersPage } },
     { title: 'Schedules', pages: { schedules: schedulesPage } },
     { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: (caller) => !caller.confined },
+    { title: 'Blocks', pages: { blocks: blocksPage }, shown: (caller) => !caller.confined && (caller.authenticated || caller.tenant !== null) },
     { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.seesHosts },
 ];
 

@@ -4,6 +4,11 @@ declare namespace Api {
         authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only' | 'write-only';
         operator: boolean; seesHosts: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
     }
+    interface Block { sub: string; reason: string | null; createdAt: string; createdBy: string | null; endsAt: string | null }
+    interface Suspension {
+        tenant: string; reason: string | null; createdAt: string; createdBy: string | null;
+        waitingFor: { host: string; instance: string; lastSeenAt: string; away: boolean }[];
+    }
     interface Load { total: number; pending: number; processing: number; deadLetter: number }
     interface Activity {
         timestamp: string; queues: number; partitions: number; pushed: number; consumed: number;

@@ -4,6 +4,8 @@
 
 export const NONE = '–';
 
+export const UUID_PATTERN = '[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}';
+
 /** Without separators, so that it can be copied into a seek. @param {Figure} offset */
 export const offsetText = (offset) => (offset == null ? NONE : String(offset));
 

@@ -1,12 +1,11 @@
 // Signing in and out, and choosing a tenant.
+import { UUID_PATTERN } from '../core/format.js';
 import { chosenTenant, token } from '../core/session.js';
 import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { button, facts, field, formValues, notice } from '../ui/parts.js';
 
 /** @import {ApiError} from '../core/api.js' */
-
-const UUID_PATTERN = '[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}';
 
 /** @param {string} value */
 function useToken(value) {
