@@ -13,6 +13,7 @@ import { checkout, freePort, run, startInstance } from '../../lib/instance.mjs';
 import { blocksOf, proseOf, readPage } from '../../lib/markdown.mjs';
 import { startPostgres } from '../../lib/postgres.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
+import { SECRET } from '../../lib/tokens.mjs';
 import { answer, hangUp, routeOf, startRelay } from './relay.mjs';
 
 const ADDRESS = 'http://127.0.0.1:6632';
@@ -27,6 +28,7 @@ const PAGES = {
     'docs/queues.md': { sh: 9, text: 9 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },
+    'docs/recipes/devices.md': { sh: 5, text: 4 },
     'docs/recipes/erasing.md': { sh: 3, text: 3 },
     'docs/recipes/exactly-once.md': { sh: 3, text: 3, console: 1 },
     'docs/recipes/locks-and-kv.md': { sh: 5, text: 5 },
@@ -191,7 +193,7 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     };
     /* The lines that a recipe may write to standard error. */
     const NOTES = { erasing: [/^To erase permanently/, /^Backups and copies/], 'queue-file': [/^Made 4 changes/, /^Would make 2 changes/] };
-    const WITH_OWN_TEST = ['README', 'projection', 'snapshots', 'sql-outbox', 'testing'];
+    const WITH_OWN_TEST = ['README', 'devices', 'projection', 'snapshots', 'sql-outbox', 'testing'];
 
     describe('the recipe', { concurrency: 3 }, () => {
         for (const name of RECIPES.filter((recipe) => !WITH_OWN_TEST.includes(recipe))) {
@@ -205,6 +207,14 @@ describe('the commands of the manual', { timeout: 240000 }, () => {
     it('the recipe snapshots, twice', (t) => {
         const blocks = recipeOf('snapshots');
         return assertOutputs(t, [{ text: `cd '${checkout}/docs'\n`, output: '' }, ...blocks, ...blocks], instance.url);
+    });
+
+    it('the recipe devices', async (t) => {
+        const secured = await startInstance({ workers: 2, defaultPause: true, env: { JWT_SECRET: SECRET } });
+        t.after(() => secured.stop());
+        const settings = { text: `export JWT_SECRET=${SECRET}\n`, output: '' };
+        await assertOutputs(t, [settings, ...recipeOf('devices')], secured.url, [/^Delayed messages to cancel: 1\./]);
+        assert.doesNotMatch(secured.log('worker'), /input ignored or adjusted/);
     });
 
     it('the recipe projection', async (t) => {
