@@ -2,6 +2,9 @@
 #ifndef PG_SQLSTATE_H
 #define PG_SQLSTATE_H
 
+/* Grants */
+#define SQLSTATE_SCOPE_DENIED "QG001"
+
 /* Pops */
 #define SQLSTATE_AUTO_ACK_ENCRYPTED "QE001"
 #define SQLSTATE_POP_QUEUE_MISSING  "QP001"

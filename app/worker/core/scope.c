@@ -114,12 +114,25 @@ struct slice scope_text(const struct scope *scope)
     return scope != NULL ? scope->text : (struct slice){0};
 }
 
+/* What a need comes to on the request's route. */
+static struct grant_need scope_need(const struct scope *scope, struct grant_need need)
+{
+    return scope->obeys_grants ? need : (struct grant_need){.op = GRANT_MANAGE, .name = need.name};
+}
+
+bool scope_allows(const struct scope *scope, struct grant_need need)
+{
+    if (!scope_is_confined(scope))
+        return true;
+    need = scope_need(scope, need);
+    return grant_objector(scope->layers, &need) == NULL;
+}
+
 int scope_check(struct scope *scope, struct grant_need need, const char *field, struct err *err)
 {
     if (!scope_is_confined(scope))
         return 0;
-    if (!scope->obeys_grants)
-        need = (struct grant_need){.op = GRANT_MANAGE, .name = need.name};
+    need = scope_need(scope, need);
     const struct grant_layer *objector = grant_objector(scope->layers, &need);
     if (objector == NULL)
         return 0;

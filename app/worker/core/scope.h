@@ -45,6 +45,9 @@ int64_t scope_limit_wait_ms(const struct request *r, int64_t wait_ms);
 [[nodiscard]] int scope_check(struct scope *scope, struct grant_need need, const char *field,
                               struct err *err);
 
+/* Whether scope_check() would return 0. It leaves the request as it is. */
+bool scope_allows(const struct scope *scope, struct grant_need need);
+
 /* The value for pg_job.scope; empty without a scope. */
 struct slice scope_text(const struct scope *scope);
 

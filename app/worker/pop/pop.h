@@ -169,6 +169,7 @@ enum pop_claim_status {
     CLAIM_RESOLVED,  /* the statement has found the queues of its labels */
     CLAIM_NO_QUEUE,  /* the queue is missing, and the request has must_exist */
     CLAIM_FILTERED,  /* one of its groups is filtered */
+    CLAIM_DENIED,    /* it is its group's first pop, and may not choose what it asks for */
     CLAIM_FAILED,    /* PostgreSQL refused the statement, or did not answer */
 };
 

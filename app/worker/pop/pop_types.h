@@ -42,7 +42,7 @@ struct pop_params {
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
     enum pop_flag conflation;
-    struct slice mode, from;  /* as log_subscription_v1 reads them; mode is static text */
+    struct slice mode, from;  /* as log_group_register_v1 reads them; mode is static text */
     bool has_where;           /* only for one queue or partition: request/pop_filter.h */
     struct slice where;       /* in the text form; empty takes everything */
     struct slice consumer;    /* has passed holder_check() */
@@ -76,6 +76,7 @@ enum pop_outcome {
     POP_OVERLOADED,    /* no memory for the call, or none in time for a large answer */
     POP_NO_QUEUE,      /* must_exist applies */
     POP_FILTERED,      /* a group is filtered, and nothing was claimed: request/pop_filter.h */
+    POP_DENIED,        /* it may not choose for the whole group: access/group_guard.h */
     POP_REFUSED,       /* its `where` cannot apply */
     POP_UNDECRYPTABLE, /* nothing was consumed */
 };

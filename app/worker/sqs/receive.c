@@ -215,6 +215,7 @@ static void receive_fail(struct receive *rv, const struct pop_result *result)
         admission_refuse(call->r);
         return;
     case POP_FILTERED: /* the default group has no condition */
+    case POP_DENIED:
     case POP_REFUSED:
     case POP_NO_QUEUE:
         sqs_queue_forget(call->queue->stored);

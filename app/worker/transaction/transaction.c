@@ -87,6 +87,7 @@ enum action {
     REFUSE,
     REFUSE_ACK,
     REFUSE_PRECONDITION,
+    REFUSE_SCOPE,
     FAIL, /* the statement has raised an error, or got no answer */
     /* These may lead to another attempt. */
     READ_DEAD_LETTERS,
@@ -105,6 +106,7 @@ static const struct rule {
 } rules[] = {
     {SQLSTATE_MISALIGNED, FAIL, "misaligned"},
     {SQLSTATE_KV_PRECONDITION, REFUSE_PRECONDITION, "kv_precondition"},
+    {SQLSTATE_SCOPE_DENIED, REFUSE_SCOPE, "bad_request"},
     {SQLSTATE_DUPLICATE, DROP_DUPLICATES, "duplicate"},
     {SQLSTATE_ACK_REFUSED, REFUSE_ACK, "rejected_ack"},
     {SQLSTATE_NEEDS_DEAD_LETTERS, READ_DEAD_LETTERS, NULL},
@@ -431,6 +433,10 @@ static void on_rolled_back(struct transaction *t, struct rule rule, const PGresu
         (void)err_set(&t->result.refusal.text, "%.*s", SLICE_ARGS(error));
         if (rule.action == REFUSE_PRECONDITION)
             t->result.refusal.precondition = detail;
+        if (rule.action == REFUSE_SCOPE) {
+            t->result.refusal.status = 403;
+            request_set_code(t->r, SCOPE_DENIED);
+        }
         transaction_refuse(t);
     }
 }

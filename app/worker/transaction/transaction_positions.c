@@ -5,6 +5,7 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/access/audit.h"
+#include "worker/access/group_guard.h"
 #include "worker/call/cursor_move.h"
 
 enum { POSITIONS_MAX = 16384, METADATA_MAX_BYTES = 4096 };
@@ -42,7 +43,7 @@ static bool position_read(struct json_iter *it, struct arena *arena, struct posi
 
 static void position_write(const struct position *p, struct buf *json)
 {
-    buf_printf(json, "{\"mode\":\"%s\",\"queue\":", subscription_is_new(p->mode) ? "new" : "all");
+    buf_printf(json, "{\"mode\":\"%.*s\",\"queue\":", SLICE_WHOLE(p->mode));
     json_write_string(json, p->queue);
     BUF_PUT_LITERAL(json, ",\"partition\":");
     json_write_string(json, p->partition);
@@ -91,6 +92,9 @@ static bool position_add(struct worker *w, struct request *r, struct json_iter *
         return err_set(&refusal->text, "metadata has %zu bytes, the limit is %d", p.metadata.n,
                        METADATA_MAX_BYTES);
     }
+    struct group_choice choice = {
+        .queue = p.queue, .group = p.group, .only_new = subscription_is_new(slice_trim(p.mode))};
+    p.mode = group_guard_mode(w, r, choice);
     buf_putc(json, req->positions.count == 0 ? '[' : ',');
     position_write(&p, json);
     position_note(req, &p);

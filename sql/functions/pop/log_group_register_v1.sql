@@ -5,7 +5,8 @@
 --             p_conflate   aligned: the delivery policy that a first pop asks for; NULL = none
 --             p_workers    aligned: the lease ids of the pops
 --             p_named      the pops name their queues
--- Raises:     QP003 with p_named, if a group has become filtered there meanwhile
+-- Raises:     QP003 with p_named, if a group has become filtered there meanwhile; QG001 if a pop
+--             with the mode 'existing' would choose its group's start, or make it conflate
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
 --             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.
@@ -67,6 +68,18 @@ begin
     if p_named and exists (select from unnest(v_queue_ids, v_groups) as u (id, name),
                                lateral (select from queen.queues q where q.filter_of = u.id and q.filter_group = u.name limit 1) as hidden) then
         raise exception 'the group is filtered' using errcode = 'QP003';
+    end if;
+    if 'existing' = any (p_sub_modes) and exists (
+        select
+        from unnest(p_queue_ids, p_groups, p_sub_modes, p_conflate)
+            as pop (queue_id, name, mode, conflate)
+        left join lateral queen.group_metadata_v1(pop.queue_id, pop.name) as stored on true
+        where pop.mode = 'existing'
+          and pop.queue_id = any (v_alive)
+          and stored.conflation is null
+          and (pop.conflate or stored.queue_id is null or stored.sought_from is not null)
+    ) then
+        raise exception 'the pop may not choose for its group' using errcode = 'QG001';
     end if;
 
     insert into queen.consumer_groups_metadata as earlier (queue_id, consumer_group, subscription_mode,

@@ -7,7 +7,8 @@
 --             p_lease_seconds  0 = the queue's leaseTime
 --             p_workers        lease ids
 --             p_auto_ack       commit at delivery
---             p_sub_modes ('all', 'new'), p_sub_froms ('', 'now', a timestamp): a first contact's start
+--             p_sub_modes ('all', 'new', 'existing'), p_sub_froms ('', 'now', a timestamp): a first
+--                              contact's start
 --             p_conflate  the policy that the pop asks for; NULL = none. A stored one decides.
 --             p_hold_ms   how long the claim may be held for more to come (minPopWaitTime); 0 = not at all
 --             p_widths    partitions at most, when the group conflates

@@ -4,7 +4,8 @@
 --             p_mode, p_from, p_conflate  of the pop, as of log_group_register_v1
 -- Returns:    name  the stored one; NULL if the group is not filtered and p_condition is NULL
 --             is_new  this call has created it
--- Raises:     SQLSTATE 22R09, and those of filter_create_v1
+-- Raises:     SQLSTATE 22R09; QG001 at the first pop if p_mode is 'existing'; those of
+--             filter_create_v1
 -- Tables:     queues (read), those of filter_create_v1
 -- Locks:      at the first pop, that of readers_turn_v1, then those of filter_create_v1
 create or replace function queen.filter_open_v1(
@@ -38,6 +39,8 @@ begin
                 using errcode = '22R09';
         elsif found or p_condition is null then
             return;
+        elsif p_mode = 'existing' then
+            raise exception 'the pop may not choose for its group' using errcode = 'QG001';
         end if;
         perform queen.readers_turn_v1(p_queue);
     end loop;

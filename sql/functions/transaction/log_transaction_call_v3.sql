@@ -19,6 +19,7 @@
 --             "acks":[as of log_transaction_acks_v2 or log_transaction_batches_v1]}
 -- Refusals:   are returned and not raised, so that keys and values do not reach the server's log.
 --             Places in a detail count from 0.
+--             QG001  the caller's grants do not allow what a position would do
 --             QK003  a key/value precondition has failed; the detail is that of kv_apply_v1
 --             QT001  a pushed id is inside its dedup window: {"push","index":item in it,"off",
 --                    "all":[[push, index, off] of every such id]}. Postponements do not count
@@ -368,7 +369,7 @@ begin
         outcome := v_outcome;
     exception when sqlstate 'QK003' or sqlstate 'QT001' or sqlstate 'QT002' or sqlstate 'QT003'
         or sqlstate 'QT004' or sqlstate 'QT005' or sqlstate 'QT006' or sqlstate 'QT007'
-        or sqlstate 'QT008' or sqlstate 'QT009'
+        or sqlstate 'QT008' or sqlstate 'QT009' or sqlstate 'QG001'
     then
         get stacked diagnostics state = returned_sqlstate,
             error = message_text,

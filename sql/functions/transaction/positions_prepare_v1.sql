@@ -3,7 +3,7 @@
 --
 -- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too
 --                 to keep the lock order
--- Raises:     QT004 for an unknown queue
+-- Raises:     QT004 for an unknown queue; QG001 for a new group with the mode 'existing'
 -- Tables:     those of log_provision_v1; consumer_groups_metadata (insert, update)
 -- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new or came
 --             with the labels, and KEY SHARE otherwise; new partitions; those of
@@ -18,6 +18,7 @@ declare
     v_registers boolean;
     v_has_sought boolean;
     v_unknown record;
+    v_denied bigint;
     v_ids uuid[];
     v_groups text[];
 begin
@@ -51,6 +52,18 @@ begin
             v_unknown.place,
             left(queen.name_plain_v1(v_unknown.queue), 100)
             using errcode = 'QT004';
+    end if;
+    if v_registers then
+        select min(r.place)
+        into v_denied
+        from queen.positions_rows_v1(p_positions) as r
+        where r.mode = 'existing'
+          and (select true from queen.group_metadata_v1(r.queue_id, r.consumer_group)) is null;
+    end if;
+    if v_denied is not null then
+        raise exception 'positions[%]: choosing subscriptionMode for a new group needs a grant for '
+            'all partitions', v_denied
+            using errcode = 'QG001';
     end if;
     perform queen.log_provision_v1(p_queues, p_partitions);
 

@@ -206,6 +206,8 @@ static void search_done(struct pg_job *job, const struct pg_outcome *outcome)
                    (struct pop_claim){.status = CLAIM_UNDECIDED, .next_step = first->attempt.step});
     } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_QUEUE_MISSING) == 0) {
         pop_report(first, (struct pop_claim){.status = CLAIM_NO_QUEUE});
+    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_SCOPE_DENIED) == 0) {
+        pop_report(first, (struct pop_claim){.status = CLAIM_DENIED});
     } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_GROUP_FILTERED) == 0) {
         /* A pop by labels reads the whole queue, and its own search registers the group there. */
         bool by_labels = first->request->kind == POP_OF_LABELS;

@@ -192,6 +192,14 @@ static void call_end_empty(struct pop_call *call)
     call_end(call, pop_result_make(call, POP_EMPTY));
 }
 
+/* SQL has refused this call, so its attempt passes to another member of its set. */
+static void call_end_refused(struct pop_call *call, enum pop_outcome outcome)
+{
+    if (call->wait.set != NULL)
+        pop_wake_attempt_cancelled(call->wait.set);
+    call_end(call, (struct pop_result){.outcome = outcome});
+}
+
 /* An attempt has found nothing */
 
 /* The short deadline of a pop without wait is meant for an outage, which this is not. */
@@ -495,12 +503,13 @@ static void on_claimed(struct pop_call *call, struct pop_claim claim)
         call_resolved(call);
         break;
     case CLAIM_NO_QUEUE:
+        call_end_refused(call, POP_NO_QUEUE);
+        break;
     case CLAIM_FILTERED:
-        if (call->wait.set != NULL)
-            pop_wake_attempt_cancelled(call->wait.set);
-        call_end(call,
-                 (struct pop_result){.outcome = claim.status == CLAIM_FILTERED ? POP_FILTERED
-                                                                               : POP_NO_QUEUE});
+        call_end_refused(call, POP_FILTERED);
+        break;
+    case CLAIM_DENIED:
+        call_end_refused(call, POP_DENIED);
         break;
     case CLAIM_FAILED:
         call_failed(call);

@@ -2,6 +2,7 @@
 #include "worker/pop/request/pop_filter.h"
 
 #include "base/logger.h"
+#include "pg/sqlstate.h"
 #include "worker/admission/admission.h"
 #include "worker/core/queue_list.h"
 #include "worker/pop/request/pop_call.h"
@@ -63,7 +64,9 @@ static void filter_popped(struct pop_caller *caller, const struct pop_result *po
 static void filter_fail(struct pop_filter *filter, const struct pg_outcome *failure)
 {
     struct pop_result result = {.outcome = POP_UNAVAILABLE, .error = failure->text};
-    if (failure->status == PG_REFUSED) {
+    if (failure->status == PG_REFUSED && strcmp(failure->sqlstate, SQLSTATE_SCOPE_DENIED) == 0) {
+        result.outcome = POP_DENIED;
+    } else if (failure->status == PG_REFUSED) {
         result.code = admin_refusal_code(failure->sqlstate);
         if (result.code != NULL)
             result.outcome = POP_REFUSED;

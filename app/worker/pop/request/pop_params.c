@@ -6,6 +6,7 @@
 #include "wire/json_field.h"
 #include "wire/timestamp.h"
 #include "wire/uri.h"
+#include "worker/access/group_guard.h"
 #include "worker/core/filter_condition.h"
 #include "worker/core/holder.h"
 #include "worker/core/queue_list.h"
@@ -285,6 +286,19 @@ static bool pop_check_where(struct slice text, struct arena *arena, struct pop_p
     return p->has_where;
 }
 
+/* Any other kind of pop has needed a grant for all partitions. */
+static void pop_guard_group(const struct worker *w, const struct request *r, struct pop_params *p)
+{
+    if (p->kind != POP_OF_PARTITION)
+        return;
+    struct group_choice choice = {.queue = p->queues->queue,
+                                  .group = p->queues->group,
+                                  .only_new = slice_is(p->mode, "new"),
+                                  .has_more =
+                                      p->from.n > 0 || p->conflation == POP_YES || p->has_where};
+    p->mode = group_guard_mode(w, r, choice);
+}
+
 /* Makes *p of what was read. refusal->status is 400 unless this changes it. */
 static bool pop_check(const struct worker *w, struct request *r, const struct reading *in,
                       struct pop_params *p, struct pop_refusal *refusal)
@@ -317,6 +331,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     refusal->is_conflict = conflict != NULL;
     if (conflict != NULL)
         return err_set(err, "%s", conflict);
+    pop_guard_group(w, r, p);
     for (size_t i = 0; i < p->count; i++)
         pop_apply_limits(w, p, &p->queues[i]);
     p->timeout = input_clamp("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);

@@ -191,6 +191,13 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         (void)err_set(&refusal->err,
                       "queues: a filtered group cannot pop in a list; pop its queue by name");
         break;
+    case POP_DENIED:
+        *refusal = (struct pop_refusal){.status = 403, .code = SCOPE_DENIED};
+        (void)err_set(&refusal->err,
+                      "choosing where, conflation, subscriptionMode or subscriptionFrom for a "
+                      "group needs a grant for all partitions; leave them out, or make the group's "
+                      "first pop with such a grant");
+        break;
     case POP_REFUSED:
         *refusal = (struct pop_refusal){.status = 400, .code = result->code};
         (void)err_set(&refusal->err, "%s", result->error);
