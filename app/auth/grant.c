@@ -64,21 +64,12 @@ static bool pattern_covers(struct grant_pattern granted, struct grant_pattern ne
            slice_equal(granted.text, (struct slice){needed.text.p, granted.text.n});
 }
 
-static bool pattern_is_all(struct grant_pattern pattern)
-{
-    return pattern.match == MATCH_PREFIX && pattern.text.n == 0;
-}
-
 static bool grant_allows(const struct grant *grant, const struct grant_need *need)
 {
     const struct grant_pattern *granted = grant->patterns;
-    /* A request that finds a timer by its key cannot tell the partition. Where a grant narrows the
-     * keys, those say whose timer it is. */
-    bool key_decides = pattern_is_all(need->partition) && !pattern_is_all(granted[GRANT_KEY]) &&
-                       need->key.match != MATCH_IRRELEVANT;
     return (grant->ops & need->op) != 0 && !grant->is_template &&
            pattern_covers(granted[GRANT_NAME], need->name) &&
-           (key_decides || pattern_covers(granted[GRANT_PARTITION], need->partition)) &&
+           pattern_covers(granted[GRANT_PARTITION], need->partition) &&
            pattern_covers(granted[GRANT_GROUP], need->group) &&
            pattern_covers(granted[GRANT_KEY], need->key);
 }
@@ -97,6 +88,28 @@ const struct grant_layer *grant_objector(struct grant_layers layers, const struc
         if (!layer_allows(&layers.list[i], need))
             return &layers.list[i];
     return NULL;
+}
+
+/* Of two patterns that overlap, one covers the other. So the result is made of granted patterns. */
+struct grant_patterns grant_allowed_values(struct grant_layers layers, struct grant_need need,
+                                           enum grant_field field, struct arena *arena)
+{
+    struct grant_pattern *const needed[GRANT_FIELDS] = {[GRANT_NAME] = &need.name,
+                                                        [GRANT_PARTITION] = &need.partition,
+                                                        [GRANT_GROUP] = &need.group,
+                                                        [GRANT_KEY] = &need.key};
+    struct grant_patterns allowed = {0};
+    for (size_t l = 0; l < layers.count; l++) {
+        for (size_t g = 0; g < layers.list[l].count; g++) {
+            const struct grant *grant = &layers.list[l].grants[g];
+            *needed[field] = grant->patterns[field];
+            if (!grant_allows(grant, &need) || grant_objector(layers, &need) != NULL)
+                continue;
+            allowed.list = arena_grow(arena, allowed.list, allowed.count, sizeof *allowed.list);
+            allowed.list[allowed.count++] = grant->patterns[field];
+        }
+    }
+    return allowed;
 }
 
 bool grant_layers_manage(struct grant_layers layers)
@@ -136,7 +149,7 @@ static const char *op_phrase(enum grant_op op)
 
 static void pattern_describe(const char *noun, struct grant_pattern needed, struct buf *out)
 {
-    if (pattern_is_all(needed))
+    if (grant_is_all(needed))
         buf_printf(out, ", all %ss", noun);
     else if (needed.match != MATCH_IRRELEVANT)
         buf_printf(out, ", %s \"%.*s%s\"", noun, SLICE_ARGS(needed.text),

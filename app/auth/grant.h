@@ -46,6 +46,11 @@ static inline struct grant_pattern grant_all(void)
     return grant_prefix(SLICE_LITERAL(""));
 }
 
+static inline bool grant_is_all(struct grant_pattern pattern)
+{
+    return pattern.match == MATCH_PREFIX && pattern.text.n == 0;
+}
+
 /* GRANT_NAME is a queue's plain name, or a namespace of keys. */
 enum grant_field { GRANT_NAME, GRANT_PARTITION, GRANT_GROUP, GRANT_KEY, GRANT_FIELDS };
 
@@ -94,6 +99,16 @@ void grant_layers_append(struct grant_layers *to, struct grant_layers from, stru
 
 /* The first layer that does not allow the need, or NULL. */
 const struct grant_layer *grant_objector(struct grant_layers layers, const struct grant_need *need);
+
+struct grant_patterns {
+    struct grant_pattern *list;
+    size_t count;
+};
+
+/* The values that one field of the need can have, so that every layer allows it. The list is in the
+ * arena, and its texts are those of the layers. */
+struct grant_patterns grant_allowed_values(struct grant_layers layers, struct grant_need need,
+                                           enum grant_field field, struct arena *arena);
 
 /* Whether every layer admits the routes that grants do not cover, for the queues that it manages.
  */

@@ -141,6 +141,32 @@ int scope_check(struct scope *scope, struct grant_need need, const char *field, 
     return NAME_FORBIDDEN;
 }
 
+struct slice scope_allowed_values(const struct scope *scope, struct grant_need need,
+                                  enum grant_field field)
+{
+    if (!scope_is_confined(scope))
+        return (struct slice){0};
+    struct grant_patterns allowed = grant_allowed_values(scope->layers, need, field, scope->arena);
+    for (size_t i = 0; i < allowed.count; i++)
+        if (grant_is_all(allowed.list[i]))
+            return (struct slice){0};
+    struct buf json = {0}, marked = {0};
+    buf_putc(&json, '[');
+    for (size_t i = 0; i < allowed.count; i++) {
+        buf_clear(&marked);
+        buf_putc(&marked, allowed.list[i].match == MATCH_PREFIX ? '^' : '=');
+        buf_put_slice(&marked, allowed.list[i].text);
+        if (i > 0)
+            buf_putc(&json, ',');
+        json_write_string(&json, buf_slice(&marked));
+    }
+    buf_putc(&json, ']');
+    struct slice values = arena_copy(scope->arena, buf_slice(&json));
+    buf_free(&marked);
+    buf_free(&json);
+    return values;
+}
+
 static int scope_admit(struct scope *scope, struct grant_need need, const char *field,
                        struct slice *name, struct err *err)
 {

@@ -48,6 +48,11 @@ int64_t scope_limit_wait_ms(const struct request *r, int64_t wait_ms);
 /* Whether scope_check() would return 0. It leaves the request as it is. */
 bool scope_allows(const struct scope *scope, struct grant_need need);
 
+/* The values of one field for which the grants allow the need, as grant_covers_v1 reads them. Empty
+ * if they allow all. Only for a route that obeys grants. */
+struct slice scope_allowed_values(const struct scope *scope, struct grant_need need,
+                                  enum grant_field field);
+
 /* The value for pg_job.scope; empty without a scope. */
 struct slice scope_text(const struct scope *scope);
 

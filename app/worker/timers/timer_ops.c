@@ -116,16 +116,26 @@ static bool timer_name(const struct timer_parse *p, const char *field, struct js
     return true;
 }
 
+struct slice timer_granted_partitions(const struct scope *scope, enum grant_op op,
+                                      struct slice queue, struct grant_pattern key)
+{
+    struct grant_need need = {.op = op, .name = grant_name(scope_plain_name(queue)), .key = key};
+    return scope_allowed_values(scope, need, GRANT_PARTITION);
+}
+
 /* Once the operation has its names. Replaces the queue by its stored name. */
 static bool timer_admit(const struct timer_parse *p, struct timer_op *op)
 {
     struct err err;
-    struct grant_need need = {.op = GRANT_TIMERS_WRITE,
-                              .partition = op->cancel ? grant_all() : grant_name(op->partition),
-                              .key = grant_name(op->key)};
+    struct grant_need need = {.op = GRANT_TIMERS_WRITE, .key = grant_name(op->key)};
+    if (!op->cancel)
+        need.partition = grant_name(op->partition);
     int status = scope_queue_for(p->scope, need, &op->queue, &err);
-    return status == 0 || refusal_set(p->refusal, status, TIMERS_BAD, "timers_bad_op",
-                                      "operation %zu: %s", p->index, err.text);
+    if (status != 0)
+        return refusal_set(p->refusal, status, TIMERS_BAD, "timers_bad_op", "operation %zu: %s",
+                           p->index, err.text);
+    op->granted = timer_granted_partitions(p->scope, need.op, op->queue, need.key);
+    return true;
 }
 
 /* After the message has its id, which stands in for a missing txn as it does in a push. */
@@ -465,6 +475,17 @@ void timer_ops_bind_flows(const struct timer_ops *ops, struct pg_params *params)
     buf_putc(&json, ']');
     pg_param_text(params, buf_slice(&json));
     buf_free(&json);
+}
+
+void timer_ops_bind_granted(const struct timer_ops *ops, struct pg_params *params)
+{
+    size_t count = ops->count;
+    while (count > 0 && ops->list[count - 1].granted.n == 0)
+        count--;
+    if (count == 0)
+        pg_param_null(params);
+    else
+        PG_ARRAY_IF(params, PG_TEXT, count, ops->list[i].granted.n > 0, ops->list[i].granted);
 }
 
 static void timer_write_text(struct buf *out, const char *key, struct slice text)

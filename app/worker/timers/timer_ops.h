@@ -22,6 +22,7 @@ struct timer_op {
     struct slice payload; /* from payload_seal(); in the arena or the request */
     struct slice flow;    /* of a push, from flow_parse(); empty = none */
     struct audit *audit;  /* of a cancel; NULL until timer_ops_audit_open() */
+    struct slice granted; /* from timer_granted_partitions() */
 };
 
 /* Its element of p_delays_us. */
@@ -51,6 +52,11 @@ enum { TIMER_MAX_OPS = 256, TIMER_PARAMS = 9 };
 
 size_t timer_ops_messages(const struct timer_ops *ops);
 
+/* A key does not tell its timer's partition, so SQL gets the partitions in which the caller may do
+ * `op` with that key or prefix. Empty = all. queue is the stored name. */
+struct slice timer_granted_partitions(const struct scope *scope, enum grant_op op,
+                                      struct slice queue, struct grant_pattern key);
+
 /* Whether any of them is a schedule: cancels store nothing. */
 static inline bool timer_ops_schedule(const struct timer_ops *ops)
 {
@@ -70,6 +76,9 @@ void timer_op_audit_result(const struct timer_op *op, struct slice status);
 void timer_ops_bind(struct worker *w, struct timer_ops *ops, struct pg_params *params);
 /* Appends its p_flows, as text. */
 void timer_ops_bind_flows(const struct timer_ops *ops, struct pg_params *params);
+
+/* Appends its p_granted. */
+void timer_ops_bind_granted(const struct timer_ops *ops, struct pg_params *params);
 
 /* Writes the members of an operation's result, without braces. status and deliver_at as from
  * log_timers_apply_v1; txn is that of the timer, p = NULL when there is none. */

@@ -26,12 +26,12 @@ PG_STATEMENT(apply_statement, "timers_apply",
              "select ordinal, status, deliver_at, txn, frame,"
              " case when sum(length(blob)) over (order by ordinal) < 64 << 20 then blob end"
              " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null,"
-             "  p_owner => $10, p_own_ids => $11) as a"
+             "  p_owner => $10, p_own_ids => $11, p_granted => $12::jsonb[]) as a"
              " left join lateral (select frame, blob"
              "  from queen.log_timers_get_v1($2[a.ordinal], $3[a.ordinal])"
              "  where a.status = 'cancelled' and a.txn is null offset 0) as retry on true"
              " order by ordinal",
-             TIMER_PARAM_TYPES, PG_TEXT, PG_UUID_ARRAY);
+             TIMER_PARAM_TYPES, PG_TEXT, PG_UUID_ARRAY, PG_TEXT_ARRAY);
 enum { APPLY_ORDINAL, APPLY_STATUS, APPLY_DELIVER_AT, APPLY_TXN, APPLY_FRAME, APPLY_BLOB };
 
 PG_STATEMENT(unowned_statement, "timers_unowned",
@@ -40,15 +40,17 @@ PG_STATEMENT(unowned_statement, "timers_unowned",
 
 PG_STATEMENT(get_statement, "timers_get",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-             " created_at, updated_at, blob, frame from queen.log_timers_get_v1($1, $2)",
-             PG_TEXT, PG_TEXT);
+             " created_at, updated_at, blob, frame from queen.log_timers_get_v1($1, $2)"
+             " where queen.timer_grant_check_v1(nullif($3, '')::jsonb, timer_key, partition)",
+             PG_TEXT, PG_TEXT, PG_TEXT);
 
 PG_STATEMENT(list_statement, "timers_list",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
              " created_at, updated_at, blob, frame from queen.log_timers_page_v2($1, $2, $3, $4)",
              PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL);
 
-PG_STATEMENT(count_statement, "timers_count", "select queen.log_timers_count_v1($1, $2)", PG_TEXT,
+PG_STATEMENT(count_statement, "timers_count",
+             "select queen.log_timers_count_v1($1, $2, nullif($3, '')::jsonb)", PG_TEXT, PG_TEXT,
              PG_TEXT);
 
 enum {
@@ -92,7 +94,13 @@ static void timers_fail(struct admin_call *call, const struct pg_outcome *outcom
     struct refusal refusal;
     if (storage_failed(call->w, call->r, &call->pg, outcome))
         return;
-    refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
+    if (strcmp(outcome->sqlstate, SQLSTATE_SCOPE_DENIED) == 0) {
+        request_set_code(call->r, SCOPE_DENIED);
+        (void)refusal_set(&refusal, 403, "timers_bad_request", "timers_bad_op", "%s",
+                          outcome->text);
+    } else {
+        refusal_from_outcome(&refusal, "timers", outcome, call->pg.unsettled);
+    }
     /* Cancels work while schedules are switched off, but not in one batch with them. */
     if (strcmp(outcome->sqlstate, SQLSTATE_SWITCHED_OFF) == 0 &&
         timers_are_mixed(&timers_call_of(call)->ops))
@@ -127,6 +135,7 @@ static void apply_build(struct pg_job *job, struct pg_params *params)
     timer_ops_bind(call->w, &timers->ops, params);
     timer_owner_bind_name(&timers->owner, params);
     timer_owner_bind_ids(&timers->owner, params);
+    timer_ops_bind_granted(&timers->ops, params);
 }
 
 static struct slice apply_txn(struct worker *w, const PGresult *r, int row)
@@ -251,12 +260,15 @@ void timers_handle_batch(const struct route_call *c)
         key_guard_await(&call->admin, batch_check_task);
 }
 
-/* Names in the path; queue becomes the stored name. True when they were refused. */
+/* Names in the path; queue becomes the stored name. True when they were refused. Only a list needs
+ * all partitions, because the other calls obey timer_granted_partitions(). */
 static bool timers_refuse_path(struct request *r, enum grant_op op, struct slice *queue,
                                struct grant_pattern key)
 {
     struct err err;
-    struct grant_need need = {.op = op, .partition = grant_all(), .key = key};
+    struct grant_need need = {.op = op, .key = key};
+    if (grant_is_all(key))
+        need.partition = grant_all();
     int status = scope_queue_for(scope_of(r), need, queue, &err);
     if (status == 0 && key.match == MATCH_NAME)
         status = name_check("timerKey", key.text, &err);
@@ -305,6 +317,8 @@ void timers_handle_cancel(const struct route_call *c)
     call->ops.list = arena_zarray(request_arena(r), 1, sizeof *call->ops.list);
     call->ops.list[0] = (struct timer_op){
         .cancel = true, .name = SLICE_LITERAL("cancel"), .queue = queue, .key = key, .txn = txn};
+    call->ops.list[0].granted =
+        timer_granted_partitions(scope_of(r), GRANT_TIMERS_WRITE, queue, grant_name(key));
     call->single = true;
     apply_start(call);
 }
@@ -390,6 +404,7 @@ static void get_build(struct pg_job *job, struct pg_params *params)
     const struct admin_call *call = TABLE_OWNER(job, struct admin_call, pg.job);
     pg_param_text(params, call->text[0]);
     pg_param_text(params, call->text[1]);
+    pg_param_text(params, call->text[2]);
 }
 
 static void get_write_payload(struct worker *w, const struct payload *payload, struct buf *body)
@@ -437,6 +452,8 @@ void timers_handle_get(const struct route_call *c)
     struct timers_call *call = timers_call_new(c->w, c->r, &get_statement, get_build, get_render);
     call->admin.text[0] = queue;
     call->admin.text[1] = key;
+    call->admin.text[2] =
+        timer_granted_partitions(scope_of(c->r), GRANT_TIMERS_READ, queue, grant_name(key));
     call->outbox.transaction_id = key;
     read_start(call);
 }
@@ -498,6 +515,8 @@ static void timers_count_start(struct request *r)
         timers_call_new(count->w, r, &count_statement, get_build, count_render);
     call->admin.text[0] = count->queue;
     call->admin.text[1] = count->prefix;
+    call->admin.text[2] = timer_granted_partitions(scope_of(r), GRANT_TIMERS_READ, count->queue,
+                                                   grant_prefix(count->prefix));
     read_start(call);
 }
 

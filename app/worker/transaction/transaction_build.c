@@ -18,8 +18,9 @@ const struct pg_statement transaction_statement = {
            " p_acks => row($23, $24, $25, $26, $27, $28, $29, $30, $31::jsonb, $32),"
            " p_letters => row($33, $34, $35, $36, $37, $38),"
            " p_positions => $39::jsonb,"
-           " p_limits => row($40, $41, $42, $43))",
-    .param_count = 45,
+           " p_limits => row($40, $41, $42, $43),"
+           " p_timers_granted => $46::jsonb[])",
+    .param_count = 46,
     .types = {/* pushes, with their conditions and unique keys */
               STORE_TYPES, PG_INT8_ARRAY, PG_UUID_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
               /* key/value */
@@ -35,7 +36,9 @@ const struct pg_statement transaction_statement = {
               /* positions, limits */
               PG_TEXT, PUSH_ROOM_TYPES,
               /* the pushes' previousTs */
-              PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY}};
+              PG_INT8_ARRAY, PG_TIMESTAMPTZ_ARRAY,
+              /* the timers' granted partitions */
+              PG_TEXT_ARRAY}};
 
 void transaction_build_hashes(const struct transaction *t, struct pg_params *params)
 {
@@ -237,4 +240,5 @@ void transaction_build(struct pg_job *job, struct pg_params *params)
         pg_param_null(params);
     build_limits(t, params);
     push_conditions_bind_previous(t->attempt.groups, t->attempt.group_count, params);
+    timer_ops_bind_granted(&t->request.timers, params);
 }

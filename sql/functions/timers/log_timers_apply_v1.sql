@@ -13,13 +13,15 @@
 --             p_owner       the owner of the timers that it schedules; NULL = none
 --             p_own_ids     NULL = a schedule replaces any timer. Otherwise only one of p_owner,
 --                           or with one of these message ids (app/worker/timers/timer_owner.h).
+--             p_granted     for each operation, the partitions in which it may replace or cancel a
+--                           timer, as of grant_covers_v1
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
 --             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
 -- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes, a flow outside
 --             a job queue or with a partition; QS001
 --             timers_disabled when the switch for scheduling is off (cancels alone still work);
---             QS005 for a timer that it may not replace;
+--             QS005 for a timer that it may not replace; QG001 for one outside p_granted;
 --             40001 for a schedule or cancel whose timer is still in the outbox, so that the worker tries again
 -- Algorithm:  in (queue, timer key) byte order, and retries last. A timer that a cancel sees but cannot get, since a fire
 --             or another call had it first, is too_late; one that is not there is absent.
@@ -35,7 +37,8 @@ create or replace function queen.log_timers_apply_v1(p_ops text[], p_queues text
                                                      p_retries boolean default true, p_flows jsonb default null,
                                                      p_creates_jobs boolean default false,
                                                      p_owner text default null,
-                                                     p_own_ids uuid[] default null)
+                                                     p_own_ids uuid[] default null,
+                                                     p_granted jsonb[] default null)
 returns table (ordinal int, status text, deliver_at timestamptz, txn bytea)
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -57,6 +60,7 @@ declare
     v_checked text; -- the last queue that was found to take flows
     v_timer queen.log_timers;
     v_in_flow boolean;
+    v_granted jsonb;
     v_cancelled queen.log_timers[];
 begin
     if (cardinality(p_queues), cardinality(p_keys), cardinality(p_partitions), cardinality(p_delays_us),
@@ -87,6 +91,7 @@ begin
                            then greatest(v_now, case when v_delay_us < 0 then timestamptz 'epoch' else v_now end
                                                 + abs(v_delay_us) * interval '1 microsecond') end;
         txn := null;
+        v_granted := p_granted[ordinal];
         v_flow := nullif(p_flows -> (ordinal - 1), 'null');
         v_op := (p_queues[ordinal], p_keys[ordinal], p_partitions[ordinal], deliver_at, p_txns[ordinal],
                  p_message_ids[ordinal], p_hashes[ordinal], p_blobs[ordinal], true,
@@ -125,7 +130,8 @@ begin
                 raise exception 'operation %', ordinal - 1 using errcode = 'QS005';
             end if;
             txn := v_op.txn;
-            status := case when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, deliver_at, v_op.hash, v_op.blob)
+            status := case when p_retries then queen.retry_timer_change_v1(
+                               v_op.queue, v_op.key, deliver_at, v_op.hash, v_op.blob, v_granted)
                            else 'absent' end;
         elsif v_name in ('schedule', 'reschedule') then
             txn := v_op.txn;
@@ -140,7 +146,9 @@ begin
                 message_id = case when t.in_flow then t.message_id else excluded.message_id end,
                 hash = excluded.hash, blob = excluded.blob, attempts = 0, last_error = null,
                 updated_at = excluded.updated_at, owner = excluded.owner
-            where p_own_ids is null or t.owner = p_owner or t.message_id = any (p_own_ids)
+            where (v_granted is null
+                   or queen.timer_grant_check_v1(v_granted, t.timer_key, t.partition))
+              and (p_own_ids is null or t.owner = p_owner or t.message_id = any (p_own_ids))
             returning case when t.xmax = 0 then 'scheduled' else 'rescheduled' end, t.in_flow, t.message_id
             into status, v_in_flow, v_first;
             if not found then
@@ -161,8 +169,13 @@ begin
             returning t.* into v_timer;
             txn := v_timer.txn;
             status := case when found then 'cancelled' when v_seen then 'too_late'
-                           when p_retries then queen.retry_timer_change_v1(v_op.queue, v_op.key, null, null, null) else 'absent' end;
+                           when p_retries then queen.retry_timer_change_v1(
+                               v_op.queue, v_op.key, null, null, null, v_granted)
+                           else 'absent' end;
             if v_timer.message_id is not null then
+                if v_granted is not null then
+                    perform queen.timer_grant_check_v1(v_granted, v_op.key, v_timer.partition);
+                end if;
                 v_cancelled := v_cancelled || v_timer;
             end if;
             if v_timer.in_flow then

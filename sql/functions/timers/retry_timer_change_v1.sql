@@ -2,13 +2,15 @@
 -- a key.
 --
 -- Parameters: p_at, p_hash, p_blob  its new time and message; NULL = cancel it
+--             p_granted  the caller's partitions, as of grant_covers_v1
 -- Returns:    a status of log_timers_apply_v1
--- Tables:     log_jobs (update), log_groups, those of retry_timers_v1 (read), those of
---             job_cursor_settle_v1
+-- Raises:     that of timer_grant_check_v1
+-- Tables:     log_jobs (update), log_groups, log_catalog, those of retry_timers_v1 (read), those
+--             of job_cursor_settle_v1
 -- Locks, in order: to reschedule, its cursor FOR UPDATE; its row FOR UPDATE SKIP LOCKED. The caller
 --             must lock no partition afterwards.
 create or replace function queen.retry_timer_change_v1(
-    p_queue text, p_key text, p_at timestamptz, p_hash bytea, p_blob bytea
+    p_queue text, p_key text, p_at timestamptz, p_hash bytea, p_blob bytea, p_granted jsonb
 )
 returns text
 language plpgsql
@@ -24,7 +26,11 @@ begin
     where queen.retry_timer_key_is_v1(p_key);
     if not found then
         return case when p_at is null then 'absent' else 'too_late' end;
-    elsif p_at is not null then
+    end if;
+    perform queen.timer_grant_check_v1(p_granted, p_key, queen.partition_label_v1(k.name))
+    from queen.log_catalog_v1(v_job.partition_id) as k
+    where p_granted is not null;
+    if p_at is not null then
         select c.consumer_group
         into v_group
         from queen.log_groups g,

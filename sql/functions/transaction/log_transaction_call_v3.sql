@@ -12,6 +12,7 @@
 --             p_letters    the messages that the acks turn into dead letters, after QT003
 --             p_positions  cursors to set after the acks, as of positions_rows_v1; NULL = none
 --             p_limits     what the pushes add to queues with maxSize
+--             p_timers_granted  p_granted of log_timers_apply_v1
 --             schema.sql describes the fields of each part.
 -- Returns:    one row, with the outcome or else a refusal. The outcome's lists are in input order:
 --             {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex),postpones}],
@@ -19,7 +20,7 @@
 --             "acks":[as of log_transaction_acks_v2 or log_transaction_batches_v1]}
 -- Refusals:   are returned and not raised, so that keys and values do not reach the server's log.
 --             Places in a detail count from 0.
---             QG001  the caller's grants do not allow what a position would do
+--             QG001  the caller's grants do not allow what a timer or a position would do
 --             QK003  a key/value precondition has failed; the detail is that of kv_apply_v1
 --             QT001  a pushed id is inside its dedup window: {"push","index":item in it,"off",
 --                    "all":[[push, index, off] of every such id]}. Postponements do not count
@@ -57,7 +58,8 @@ create or replace function queen.log_transaction_call_v3(
     p_acks queen.acks_part,
     p_letters queen.letters_part,
     p_positions jsonb,
-    p_limits queen.limits_part
+    p_limits queen.limits_part,
+    p_timers_granted jsonb[] default null
 )
 returns table (outcome text, state text, error text, detail text)
 language plpgsql
@@ -144,7 +146,8 @@ begin
             from queen.log_timers_apply_v1(
                 p_timers.ops, p_timers.queues, p_timers.keys, p_timers.partitions,
                 p_timers.delays_us, p_timers.txns, p_timers.message_ids, p_timers.hashes,
-                p_timer_blobs, p_now => null, p_retries => false, p_flows => p_timers.flows
+                p_timer_blobs, p_now => null, p_retries => false, p_flows => p_timers.flows,
+                p_granted => p_timers_granted
             ) as timer;
             if v_again is not null then
                 raise exception 'a delayed transactionId is in use'
@@ -342,14 +345,14 @@ begin
                             'status', queen.retry_timer_change_v1(
                                 timer.queue, timer.key,
                                 queen.job_time_v1((timer.result ->> 'deliverUs')::bigint),
-                                timer.hash, timer.blob))
+                                timer.hash, timer.blob, timer.granted))
                 end
                 order by timer.ord)
             into v_timers
             from rows from (
                 jsonb_array_elements(v_timers), unnest(p_timers.queues), unnest(p_timers.keys),
-                unnest(p_timers.hashes), unnest(p_timer_blobs))
-                with ordinality as timer (result, queue, key, hash, blob, ord);
+                unnest(p_timers.hashes), unnest(p_timer_blobs), unnest(p_timers_granted))
+                with ordinality as timer (result, queue, key, hash, blob, granted, ord);
         end if;
 
         -- 12. Keep the jobs that wait under the unique keys from starting before the commit.

@@ -165,7 +165,7 @@ describe('grants', () => {
         for (const query of ['mode=count&prefix=a', 'prefix=a/']) assertDenied(await who.send('GET', `${V1}/timers/${queue}?${query}`));
         assertDenied(await who.push({ queue, partition: 'a' }));
         const anyKey = await granted({ timers: queue, partition: 'b', ops: ['read', 'write'] });
-        for (const query of ['', '?mode=count&prefix=a/']) assertDenied(await anyKey.send('GET', `${V1}/timers/${queue}${query}`));
+        assertDenied(await anyKey.send('GET', `${V1}/timers/${queue}`), /all partitions/);
         for (const method of ['GET', 'DELETE']) {
             assertDenied(await who.send(method, `${V1}/timers/${queue}/b/1`));
             assertDenied(await anyKey.send(method, `${V1}/timers/${queue}/a/1`));

@@ -112,6 +112,96 @@ describe('a grant for one partition', () => {
                 pop(admin, queue, 'a', { wait: true, timeout: 600000 }).then((answer) => assert.deepEqual(idsOf(answer), ['a1']))]));
         });
     });
+
+    describe("and another partition's timer", () => {
+        const OPS = ['read', 'write'];
+        const timer = (queue, timerKey, partition, op = 'schedule') => ({ op, queue, timerKey, partition, delayMs: 3600000, data: partition });
+        const cancel = (queue, timerKey) => ({ op: 'cancel', queue, timerKey });
+        const batch = (who, ...operations) => who.send('POST', `${V1}/timers`, { operations });
+        const rider = (who, ...timers) => who.send('POST', `${V1}/transaction`, { timers });
+        const timersOf = async (queue) => (await admin.ok('GET', `${V1}/timers/${queue}`)).rows;
+        let vans;
+
+        before(async () => {
+            vans = [...await callersOfA(c, 'timers', OPS),
+                await withClaims(c, { grants: [{ timers: '*', partition: 'a', key: 'k*', ops: OPS }, { timers: '*', partition: 'a', key: 'retry:*', ops: OPS }] })];
+        });
+
+        async function assertUntouchable(queue, key) {
+            const stored = await timersOf(queue);
+            assert.deepEqual(stored.map((row) => row.partition), ['secret']);
+            for (const who of vans) {
+                const answers = [];
+                for (const method of ['GET', 'DELETE']) answers.push(await who.send(method, `${V1}/timers/${queue}/${key}`));
+                for (const send of [batch, rider])
+                    for (const operation of [timer(queue, key, 'a'), timer(queue, key, 'a', 'reschedule'), cancel(queue, key)])
+                        answers.push(await send(who, timer(queue, 'k0', 'a'), operation));
+                for (const answer of answers) {
+                    assertDenied(answer);
+                    assert.doesNotMatch(answer.text, /secret/);
+                }
+                assert.equal((await who.ok('GET', `${V1}/timers/${queue}?mode=count&prefix=${key}`)).count, 0);
+            }
+            assert.deepEqual(await timersOf(queue), stored);
+        }
+
+        it('cannot replace, cancel, read or count it', async () => {
+            const queue = unique();
+            await batch(admin, timer(queue, 'k1', 'secret'));
+            await assertUntouchable(queue, 'k1');
+        });
+
+        it('cannot do so to a delayed push', async () => {
+            const queue = unique();
+            await admin.push({ queue, partition: 'secret', transactionId: 'k1', delaySeconds: 3600 });
+            await assertUntouchable(queue, 'k1');
+        });
+
+        it('cannot do so to a waiting retry, but cancels its own', async () => {
+            const queue = unique();
+            const retry = async (partition) => {
+                await admin.push({ queue, partition });
+                const [{ transactionId, partitionId, leaseId }] = (await pop(admin, queue, partition)).json.messages;
+                await admin.ok('POST', `${V1}/ack`, { transactionId, partitionId, leaseId, consumerGroup: 'g', status: 'failed' });
+                return (await timersOf(queue)).find((row) => row.partition === partition).timerKey;
+            };
+            await admin.ok('POST', `${V1}/configure`, { queue, options: { retryMode: 'later', retryDelay: 3600000 } });
+            await assertUntouchable(queue, await retry('secret'));
+            assert.equal((await vans[0].ok('DELETE', `${V1}/timers/${queue}/${await retry('a')}`)).status, 'cancelled');
+        });
+
+        it('replaces, reads, counts and cancels its own', async () => {
+            for (const who of vans) {
+                const queue = unique();
+                await batch(admin, timer(queue, 'k1', 'a'), timer(queue, 'k2', 'a'), timer(queue, 'k3', 'b'));
+                for (const send of [batch, rider]) assert.match((await send(who, timer(queue, 'k1', 'a'))).text, /rescheduled/);
+                assert.equal((await who.ok('GET', `${V1}/timers/${queue}/k1`)).partition, 'a');
+                assert.equal((await who.ok('GET', `${V1}/timers/${queue}?mode=count&prefix=k`)).count, 2);
+                assert.equal((await who.ok('DELETE', `${V1}/timers/${queue}/k1`)).status, 'cancelled');
+                assert.match((await rider(who, cancel(queue, 'k2'))).text, /cancelled/);
+                assert.deepEqual((await timersOf(queue)).map((row) => row.timerKey), ['k3']);
+            }
+        });
+
+        it('moves a timer only between the partitions that every layer allows', async () => {
+            const queue = unique();
+            const who = await withClaims(c, { grants: ['a*', 'b'].map((partition) => ({ timers: queue, partition, ops: OPS })) },
+                scopeHeader(['=a1', '=a*', '^b', '=c'].map((partition) => wire('timers', partition, OPS))));
+            for (const [partition, status] of [['a1', 200], ['b', 200], ['a2', 403], ['b1', 403], ['c', 403]]) {
+                await batch(admin, timer(queue, 'k', partition));
+                assert.equal((await batch(who, timer(queue, 'k', 'a1'))).status, status, partition);
+            }
+        });
+
+        it('does not fail the transactions that run beside a refused one', async () => {
+            const queue = unique(), keys = Array.from({ length: 8 }, (_, i) => `k${i}`);
+            await batch(admin, ...keys.map((key) => timer(queue, key, 'b')));
+            await Promise.all(keys.flatMap((key) => [
+                rider(vans[0], timer(queue, key, 'a')).then((answer) => assertDenied(answer)),
+                rider(vans[0], timer(queue, `${key}a`, 'a')).then((answer) => assert.equal(answer.json.success, true, answer.text))]));
+            assert.deepEqual((await timersOf(queue)).map((row) => row.partition), keys.flatMap(() => ['b', 'a']));
+        });
+    });
 });
 
 describe('a grant for one partition, where groups start at new messages', () => {
