@@ -97,6 +97,31 @@ static struct slice query_value(const char *const *names)
     return value;
 }
 
+/* For a caller that does not manage the queue. */
+static bool admit_as_consumer(struct request *r, struct slice queue,
+                              const char *const *group_parameters)
+{
+    struct scope *scope = scope_of(r);
+    struct grant_need need = {
+        .op = GRANT_CONSUME, .name = grant_name(queue), .partition = grant_all()};
+    if (group_parameters != NULL) {
+        struct slice group = query_value(group_parameters);
+        need.group = group.n > 0 ? grant_name(group) : grant_all();
+    }
+    struct err err;
+    int status = name_check("queue", queue, &err);
+    if (status == 0)
+        status = scope_check(scope, need, "queue", &err);
+    if (status != 0) {
+        request_answer_error(r, status, "%s", err.text);
+        return false;
+    }
+    struct slice groups = scope_allowed_values(scope, need, GRANT_GROUP);
+    scope_attach(r, scope_tenant(scope), layers_of_claim(queue, request_arena(r)), false);
+    scope_mark_consumer(scope_of(r), groups);
+    return true;
+}
+
 bool grant_guard_admit_consumer(const struct route_call *c, const char *const *group_parameters)
 {
     struct scope *scope = scope_of(c->r);
@@ -107,23 +132,8 @@ bool grant_guard_admit_consumer(const struct route_call *c, const char *const *g
     struct grant_need need = {.op = GRANT_MANAGE, .name = grant_name(queue)};
     if (queue.n == 0 && !grant_layers_manage(layers))
         return refuse_route(c, layers);
-    if (queue.n > 0 && grant_objector(layers, &need) != NULL) {
-        struct err err;
-        need.op = GRANT_CONSUME;
-        need.partition = grant_all();
-        if (group_parameters != NULL) {
-            struct slice group = query_value(group_parameters);
-            need.group = group.n > 0 ? grant_name(group) : grant_all();
-        }
-        int status = name_check("queue", queue, &err);
-        if (status == 0)
-            status = scope_check(scope, need, "queue", &err);
-        if (status != 0) {
-            request_answer_error(c->r, status, "%s", err.text);
-            return false;
-        }
-        layers = layers_of_claim(queue, request_arena(c->r));
-    }
+    if (queue.n > 0 && grant_objector(layers, &need) != NULL)
+        return admit_as_consumer(c->r, queue, group_parameters);
     scope_attach(c->r, scope_tenant(scope), layers, false);
     return true;
 }

@@ -73,6 +73,17 @@ void scope_attach(struct request *r, const struct uuid *tenant, struct grant_lay
     request_set_scope(r, scope);
 }
 
+/* JSON has no raw line break, so one separates the two lists. */
+void scope_mark_consumer(struct scope *scope, struct slice groups)
+{
+    struct buf text = {0};
+    buf_put_slice(&text, scope->text);
+    buf_putc(&text, '\n');
+    buf_put_slice(&text, groups);
+    scope->text = arena_copy(scope->arena, buf_slice(&text));
+    buf_free(&text);
+}
+
 struct scope *scope_of(const struct request *r)
 {
     return request_scope(r);

@@ -20,6 +20,10 @@ extern const struct uuid scope_default_tenant;
 void scope_attach(struct request *r, const struct uuid *tenant, struct grant_layers layers,
                   bool obeys_grants);
 
+/* Tells SQL's reports that the caller only consumes the scope's queue, as these groups. They are
+ * from scope_allowed_values(). */
+void scope_mark_consumer(struct scope *scope, struct slice groups);
+
 struct scope *scope_of(const struct request *r);
 
 /* The caller of an admitted request. It lives as long as the request. */

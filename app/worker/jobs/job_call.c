@@ -198,8 +198,9 @@ static int queue_render(struct admin_call *admin, const PGresult *r, struct buf 
     if (!slice_is(obstacle, "unknown_group"))
         return queue_refuse(obstacle, (int)pg_get_int4(r, 0, QUEUE_SPREAD), body);
     job_call_write_error(body, "no_such_group",
-                         "the consumerGroup \"%.*s\" does not read the queue, which has: %.*s",
-                         SLICE_ARGS(call->group), (int)call->named.n, call->named.p);
+                         "the consumerGroup \"%.*s\" does not read the queue%s%.*s",
+                         SLICE_ARGS(call->group), call->named.n > 0 ? ", which has: " : "",
+                         (int)call->named.n, call->named.p);
     groups_write(call, body);
     return 404;
 }

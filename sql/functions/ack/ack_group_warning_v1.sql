@@ -3,6 +3,7 @@
 -- Parameters: p_id  a partitionId as clients send it; p_group  the group that the ack names
 --             p_leases  its lease ids. If it has none and its group is unknown, any lease counts.
 -- Returns:    NULL if there is no such lease, or the caller may not see the partition
+-- Algorithm:  a confined caller learns the group's name only by showing its lease id.
 -- Tables:     log_catalog, log_groups, log_consumers, log_jobs (read)
 -- Locks:      none
 create or replace function queen.ack_group_warning_v1(p_id uuid, p_group text, p_leases text[])
@@ -30,7 +31,9 @@ begin
       and (coalesce(job.worker_id collate "default", cursor.worker_id) = any (p_leases)
            or c_any and num_nonnulls(job.worker_id, cursor.worker_id) > 0)
     limit 1;
-    if v_owner = '__QUEUE_MODE__' then
+    if found and c_any and queen.scope_queues_v1() is not null then
+        return 'the lease belongs to another consumer group: send the consumerGroup of the pop';
+    elsif v_owner = '__QUEUE_MODE__' then
         return 'the lease belongs to no consumer group: leave consumerGroup out of the ack';
     end if;
     return 'the lease belongs to the consumer group "' || left(v_owner, 128)

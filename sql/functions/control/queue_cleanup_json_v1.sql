@@ -10,7 +10,11 @@ language sql stable
 as $$
     select json_build_object(
         'clearing', p_queue.cleared_before is not null,
-        'removedGroups', p_queue.removed_groups,
+        'removedGroups', array(
+            select removed.name
+            from unnest(p_queue.removed_groups) as removed (name)
+            where queen.group_is_visible_v1(removed.name)
+        ),
         'partitionsDone', least(w.passed, p_partitions),
         'partitions', p_partitions)
     from queen.log_walks w

@@ -14,7 +14,8 @@ as $$
     select queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
         'id', q.id, 'name', queen.name_plain_v1(q.name), 'namespace', q.namespace, 'task', q.task,
         'createdAt', queen.time_text_v1(q.created_at)::json,
-        'options', queen.queue_options_json_v1(q),
+        'options', queen.queue_options_json_v1(
+            q, case when queen.scope_is_consumer_v1() then array['from'] else '{}' end),
         'partitions', coalesce(l.partitions, '[]'),
         'totals', queen.json_extend_v1(
             queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead),

@@ -5,8 +5,8 @@
 --             reader, source  plain names; condition  as of reader_sources_v1
 --             sees_source  the caller may see the source
 --             filter_group  the filtered group whose hidden queue the reader is
--- Algorithm:  a reader that the caller may not see is left out. A source is named in the reader's
---             options anyway.
+-- Algorithm:  a reader or filtered group that the caller may not see is left out. So is a source,
+--             unless the caller manages the reader, and so has that name in its options.
 -- Tables:     queue_sources, queues (read)
 -- Locks:      none
 create or replace function queen.reader_links_seen_v1(p_queue queen.queues)
@@ -57,7 +57,12 @@ begin
     ) as source
     left join lateral queen.reader_sources_v1(reader.queue) as listed
         on listed.stored_name = source.name
-    where found.is_source or queen.scope_has_v1(reader.name)
+    where case
+              when found.is_source
+                  then not queen.scope_is_consumer_v1() or queen.scope_has_v1(source.name)
+              else queen.scope_has_v1(reader.name)
+                  and queen.group_is_visible_v1((reader.queue).filter_group)
+          end
     order by not found.is_source, reader.name, listed.place;
 end
 $$;

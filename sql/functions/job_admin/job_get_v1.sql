@@ -93,6 +93,7 @@ begin
                             case when source = 'letter' then 'log' else source end,
                             coalesce(queen.job_partition_v1(message.partition_id), id),
                             coalesce(message."offset", number), c_now) as in_group (status)
+                   where queen.group_is_visible_v1(each_group.consumer_group)
                ),
                queen.job_history_v1(c_group, stored_partition.id, message."offset", c_now),
                (

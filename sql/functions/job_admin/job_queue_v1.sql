@@ -4,7 +4,8 @@
 -- Returns:    no row for an unknown queue. consumer_group: NULL = the queue has none, or several.
 --             obstacle: spread, ordered (the queue has no jobs), unknown_group,
 --                 several_groups, or NULL
---             groups: their names as JSON, at most 1,000; named: the first ten, for a message
+--             groups: the names that the caller may see, as JSON, at most 1,000; named: the first
+--                 ten, for a message
 -- Tables:     queues, those of job_groups_v1 and job_group_v1 (read)
 -- Locks:      none
 create or replace function queen.job_queue_v1(p_queue text, p_group text)
@@ -22,9 +23,9 @@ as $$
                    then 'unknown_group'
                when p_group = '' and cardinality(g.names) > 1 then 'several_groups'
            end,
-           to_json(g.names[: 1000])::text,
-           array_to_string(g.names[: 10], ', ')
-               || case when cardinality(g.names) > 10 then ', ...' else '' end,
+           to_json(shown.names[: 1000])::text,
+           array_to_string(shown.names[: 10], ', ')
+               || case when cardinality(shown.names) > 10 then ', ...' else '' end,
            coalesce(q.spread, 0)
     from queen.queues q
     cross join lateral (
@@ -33,5 +34,11 @@ as $$
         ) as names
         offset 0
     ) as g
+    cross join lateral (
+        select array(
+            select x.name from unnest(g.names) as x (name) where queen.group_is_visible_v1(x.name)
+        ) as names
+        offset 0
+    ) as shown
     where q.name = p_queue and queen.scope_has_v1(q.name);
 $$;

@@ -1,4 +1,4 @@
--- message_cursors_v1: present_cursors_v1, as far as it concerns one message.
+-- message_cursors_v1: present_cursors_v1, as far as it concerns one message and the caller.
 --
 -- Returns:    partition_id, "offset"  where the group has the message, which for a filtered group
 --                 is its copy. Without a copy, that group has no `cursor`, and `committed` tells
@@ -39,5 +39,6 @@ as $$
              queen.log_cursors_v1(row(part.*)) as member
         where is_place and queen.filter_place_v1(copy.consumer_group) = own.consumer_group
         offset 0
-    ) as copied on true;
+    ) as copied on true
+    where queen.group_is_visible_v1(own.consumer_group);
 $$;

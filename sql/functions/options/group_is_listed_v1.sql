@@ -8,6 +8,7 @@ returns boolean
 language sql stable
 as $$
     select not queen.group_is_filter_place_v1(p_group)
+        and queen.group_is_visible_v1(p_group)
         and (queen.name_is_filter_v1(p_queue)
              or queen.queue_serving_v1(p_queue, p_group) = p_queue);
 $$;

@@ -10,6 +10,7 @@ begin
             'groupOptions',
             json_object_agg(own.key, queen.group_own_options_v1(own.value) order by own.key))
         from jsonb_each(p_queue.group_overrides) as own
+        where queen.group_is_visible_v1(own.key)
         having count(*) > 0
     );
 end

@@ -99,7 +99,8 @@ begin
             order by job_group.consumer_group),
         '[]')
     into groups
-    from queen.job_groups_v1(v_queue.id) as job_group;
+    from queen.job_groups_v1(v_queue.id) as job_group
+    where queen.group_is_visible_v1(job_group.consumer_group);
 
     -- 5. Fill in the message. The columns of a place in the log stay NULL.
     source := case when v_row.deliver_at is null then 'outbox' else 'timer' end;

@@ -93,7 +93,7 @@ begin
                         then consumer.batch_end
                 end,
                 consumer.expiries, consumer.expiries_since_late_ack, consumer.isolating) as expiring
-            where consumer.pending > 0
+            where consumer.pending > 0 and queen.group_is_visible_v1(consumer.consumer_group)
         ),
         -- 3. Find the blocked flows. The queues are searched only if some flow job has failed.
         blocked as materialized (
@@ -194,6 +194,7 @@ begin
             select 'expired_unread', queue.name, loss.consumer_group, loss.messages, null as since
             from own_queues as queue, queen.group_losses_v1(queue.id) as loss
             where queen.loss_is_recent_v1(loss.lost_at)
+              and queen.group_is_visible_v1(loss.consumer_group)
             union all
             -- 4e. Queues with a dead letter from the last hour. The count includes older ones.
             select 'dead_letters', queue.name, null as consumer_group,

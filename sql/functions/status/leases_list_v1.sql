@@ -22,6 +22,7 @@ begin
             select lease.*
             from unnest(c_queues) as queue (id), queen.queue_leases_v1(queue.id) as lease
             where not queen.group_is_filter_place_v1(lease.consumer_group)
+              and queen.group_is_visible_v1(lease.consumer_group)
         )
         select json_build_object(
             'leases', coalesce(

@@ -4,5 +4,5 @@ create or replace function queen.scope_queues_v1()
 returns jsonb
 language sql stable
 as $$
-    select nullif(substr(queen.scope_v1(), 37), '')::jsonb;
+    select nullif(split_part(substr(queen.scope_v1(), 37), e'\n', 1), '')::jsonb;
 $$;

@@ -14,12 +14,14 @@ as $$
             '%s has not finished %s of the messages before offset %s%s; wait, or add force',
             coalesce(
                 'the reading queue ' || (groups -> 0 -> 'reader')::text,
-                'the group ' || (groups -> 0 -> 'consumerGroup')::text),
-            groups -> 0 ->> 'messages',
+                'the group ' || (groups -> 0 -> 'consumerGroup')::text,
+                'a reading queue that the token does not cover'),
+            coalesce((groups -> 0 ->> 'messages')::bigint, behind.most),
             p_before,
             ' (other groups or readers that are behind: '
-                || nullif(json_array_length(groups) - 1, 0) || ')'),
+                || nullif(behind.count - 1, 0) || ')'),
         'code', 'unfinished',
         'unfinished', groups)
-    from queen.truncate_groups_json_v1(p_queue_id, p_unfinished) as groups;
+    from queen.truncate_groups_json_v1(p_queue_id, p_unfinished) as groups,
+         (select count(*), max(value::bigint) as most from jsonb_each(p_unfinished)) as behind;
 $$;

@@ -224,6 +224,7 @@ begin
                    v_queue, counted.consumer_group, c_quiet_since) as idle
         from counted
         where not queen.group_is_filter_place_v1(counted.consumer_group)
+          and queen.group_is_visible_v1(counted.consumer_group)
         group by counted.consumer_group
         having sum(counted.cursors) > 0
     ),
@@ -236,6 +237,7 @@ begin
         from cursors
         where cursors.pending > 0
           and p_group in ('', cursors.consumer_group)
+          and queen.group_is_visible_v1(cursors.consumer_group)
           and (p_partition in ('', cursors.partition)
                or cursors.partition_id = queen.job_partition_v1(c_job))
     ),
