@@ -7973,7 +7973,7 @@ components:
       additionalProperties: {type: string, enum: [repartitioned, shared, stopped, indirect, protected]}
     UnfinishedGroups:
       type: array
-      description: The groups that had not finished the messages of a truncation, the furthest behind first.
+      description: The groups that had not finished the messages of a truncation, the furthest behind first. A reader that the token does not cover is left out.
       items:
         type: object
         required: [consumerGroup, messages]
