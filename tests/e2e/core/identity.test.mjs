@@ -162,7 +162,7 @@ describe('identity providers', () => {
         assert.equal((await push(member('org_a1b2c3'), queue)).status, 201);
         assert.deepEqual(await queues(member('org_other')), []);
         assertError(await push(member('org_a1b2c3', { 'https://queen.example.com/queues': ['mail'] }), queue), 403, /queues claim/);
-        await assertLimits((name, value) => member('org_a1b2c3', { [`https://queen.example.com/${name}`]: value }));
+        await assertLimits((name, value) => member('org_limited', { [`https://queen.example.com/${name}`]: value }));
         assertError(await push(token({ permissions: ['queen:operate'], 'https://queen.example.com/org_id': 'a' })), 401, /JWT_TENANT_CLAIM/);
         const { headers } = bearer(await token({ permissions: ['queen:operate'] }));
         const listing = await queen.get('/api/v1/resources/queues', { headers: { ...headers, 'X-Queen-Tenant': id } });
