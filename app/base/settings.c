@@ -185,9 +185,10 @@ static void settings_warn_values(const struct settings *s, void (*warn)(const ch
     }
     for (const char *list = s->cors_origins; settings_list_next(&list, &word);) {
         const char *host = memmem(word.p, word.n, "://", strlen("://"));
+        const char *end = word.p + word.n - (word.p[word.n - 1] == '/');
         host = host != NULL ? host + strlen("://") : NULL;
         if (slice_is(word, "*") || slice_is(word, "null") ||
-            (host != NULL && strcspn(host, "/*") >= (size_t)(word.p + word.n - host)))
+            (host != NULL && host + strcspn(host, "/*") >= end))
             continue;
         (void)err_set(&warning,
                       "QUEEN_CORS_ORIGINS: \"%.*s\" matches no page; use * or an origin such as "

@@ -6,7 +6,7 @@
 #define QUEEN_ENGINE  "queen-fcgi"
 
 /* What the nginx include files of this release send. */
-#define QUEEN_INCLUDES_VERSION 3
+#define QUEEN_INCLUDES_VERSION 4
 #define QUEEN_STALE_INCLUDES                                                                       \
     "stale. An nginx has loaded those of an earlier release, which can skip access rules or drop " \
     "headers. Update any copies of them, and reload nginx."

@@ -5,11 +5,16 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { example, PASSWORD, startSite } from '../deploy/lib/sign_on.mjs';
+import { withNames } from '../deploy/lib/site.mjs';
 import { startInstance } from '../lib/instance.mjs';
 import { Queen, unique } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 
-const pages = http.createServer((request, response) => response.setHeader('Content-Type', 'text/html').end('<title>A page</title>'));
+const pages = http.createServer((request, response) => {
+    const target = new URL(request.url, 'http://pages').searchParams.get('to');
+    if (target) response.writeHead(302, { Location: target }).end();
+    else response.setHeader('Content-Type', 'text/html').end('<title>A page</title>');
+});
 let instance, queen, site, browser, stranger, friend;
 
 before(async () => {
@@ -17,7 +22,7 @@ before(async () => {
     [stranger, friend] = ['stranger', 'friend'].map((name) => `http://${name}.test:${pages.address().port}`);
     instance = await startInstance({ workers: 1, env: { QUEEN_CORS_ORIGINS: friend } });
     queen = new Queen(instance);
-    site = await startSite(instance, example('auth_basic'));
+    site = await startSite(instance, withNames(example('auth_basic'), 'queen.test'));
     browser = await launch(['--host-resolver-rules=MAP *.test 127.0.0.1', '--no-proxy-server']);
 });
 after(async () => {
@@ -36,6 +41,8 @@ const ATTEMPTS = {
     'a frame': ({ pop }) => document.body.append(Object.assign(document.createElement('iframe'), { src: pop })),
     'a navigation': ({ pop }) => location.assign(pop),
 };
+
+const follows = (page, url) => page.evaluate((href) => Object.assign(document.createElement('a'), { href }).click(), url);
 
 for (const [name, address] of Object.entries({
     'the bundled nginx on loopback': () => instance.url,
@@ -64,6 +71,29 @@ for (const [name, address] of Object.entries({
             }
         });
 
+        it('consumes nothing for a link that a stranger redirects', async (t) => {
+            const { page } = await visit(t, `${address()}/api/v1/whoami`), queue = unique();
+            const pop = `${address()}/api/v1/pop/queue/${queue}?autoAck=true`, redirect = `${stranger}/?to=${encodeURIComponent(pop)}`;
+            await queen.pushItems([{ queue, payload: 1 }]);
+            for (const [from, follow] of Object.entries({
+                'a mail': () => page.goto(redirect),
+                "the API's own site": () => follows(page, redirect),
+                "the API's own site, without the stranger": () => follows(page, pop),
+            })) {
+                await page.goto(`${address()}/api/v1/whoami`);
+                const [answer] = await Promise.all([page.waitForResponse(pop), follow()]);
+                assert.equal(answer.status(), 403, from);
+                await page.waitForURL(pop);
+            }
+            assert.equal((await queen.get(`/api/v1/resources/queues/${queue}/depth`)).json.pending, 1);
+        });
+
+        it("shows the metrics from a stranger's link", async (t) => {
+            const { page } = await visit(t, stranger), metrics = `${address()}/metrics`;
+            const [answer] = await Promise.all([page.waitForResponse(metrics), follows(page, metrics)]);
+            assert.equal(answer.status(), 200);
+        });
+
         it('opens the dashboard from a link, and lets it act', async (t) => {
             const { page } = await visit(t, stranger), queue = unique();
             await page.evaluate((href) => document.body.append(Object.assign(document.createElement('a'), { href, text: 'Queen' })), `${address()}/`);
@@ -74,6 +104,23 @@ for (const [name, address] of Object.entries({
         });
     });
 }
+
+it("refuses another origin's POST whose cookie a proxy has turned into a token", async (t) => {
+    const proxy = await startSite(instance, `server {
+        listen 8090;
+        if ($cookie_token = "") { return 401; }
+        location / { proxy_pass ${instance.url}; proxy_set_header Authorization "Bearer $cookie_token"; }
+    }`);
+    const page = await browser.newPage(), queue = unique(), push = `${proxy.url}/api/v1/push`;
+    t.after(() => Promise.all([page.close(), proxy.stop()]));
+    await page.context().addCookies([{ name: 'token', value: 'a.b.c', url: proxy.url }]);
+    await page.goto(`http://127.0.0.1:${pages.address().port}`); // another port of the same host gets the cookie too
+    const body = JSON.stringify({ items: [{ queue, payload: 1 }] });
+    const post = ([url, text]) => void fetch(url, { method: 'POST', mode: 'no-cors', credentials: 'include', body: text });
+    const [answer] = await Promise.all([page.waitForResponse(push), page.evaluate(post, [push, body])]);
+    assert.equal(answer.status(), 403);
+    assert.equal((await queen.get(`/api/v1/resources/queues/${queue}`)).status, 404);
+});
 
 it('serves a listed origin without a token', async (t) => {
     const page = await browser.newPage(), queue = unique();

@@ -96,7 +96,7 @@ describe('queenctl check', () => {
         const jwt = { JWT_ENABLED: 'true', JWT_ALGORITHM: 'RS256' };
         for (const [settings, code, advice] of [
             [{ DEFAULT_SUBSCRIPTION_MODE: 'nwe' }, 0, /^warning: DEFAULT_SUBSCRIPTION_MODE="nwe" is not all or new/],
-            [{ QUEEN_CORS_ORIGINS: 'https://a.example, https://b.example/' }, 0, /^warning: QUEEN_CORS_ORIGINS: "https:..b.example." matches no page.*\n$/],
+            [{ QUEEN_CORS_ORIGINS: 'https://A.example:443/, https://b.example/c' }, 0, /^warning: QUEEN_CORS_ORIGINS: "https:..b.example.c" matches no page.*\n$/],
             ...['mq.example.com', 'https://', 'https://mq.example.com/?a', 'https://me:secret@mq.example.com'].map((url) => [{ QUEEN_SQS_URL: url }, 1, /QUEEN_SQS_URL: a URL such as/]),
             [{ QUEEN_SQS_URL: 'http://[::1]:8080/mq/' }, 0, /^$/],
             [{ ...jwt, JWT_PUBLIC_KEY: 'public' }, 1, /JWT_PUBLIC_KEY_FILE takes a file name/],

@@ -9,8 +9,9 @@
  * listed origin, which is answered here: browsers send it without a token. */
 [[nodiscard]] bool cors_screen(const struct settings *settings, struct request *r);
 
-/* False: the request comes from a page of an unlisted origin, has no token, and was refused.
- * get_changes says that its route is a GET with an effect, as a pop is. */
+/* False: the request was refused, because it comes from a page of an unlisted origin, or is a
+ * navigation that would change something. A navigation to a read is served, as no page sees its
+ * answer. get_changes says that the route is a GET with an effect, as a pop is. */
 [[nodiscard]] bool cors_admit(const struct settings *settings, struct request *r, bool get_changes);
 
 #endif

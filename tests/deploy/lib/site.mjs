@@ -24,6 +24,9 @@ export function useIncludes() {
     return dir;
 }
 
+/* Adds host names to those that an example's server admits, as its comment says. */
+export const withNames = (example, ...names) => example.replace('^(localhost|', () => `^(${['localhost', ...names].map(RegExp.escape).join('|')}|`);
+
 /* Sends the path as it is. Resolves to {status, headers, text}. */
 export async function send(url, path, { body, ...options } = {}) {
     const request = (url.startsWith('https') ? https : http).request(url, { path, agent: false, method: body ? 'POST' : 'GET', ...options });
