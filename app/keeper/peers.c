@@ -39,10 +39,10 @@ static void look_build(struct pg_job *job, struct pg_params *params)
 static void peers_note(struct peers *peers, bool has_peers)
 {
     const struct settings *settings = &peers->keeper->settings;
-    if (!settings->spool || spool_has_peers(settings) == has_peers)
+    if (!settings->spool || spool_has_note(settings, SPOOL_HAS_PEERS) == has_peers)
         return;
     struct err err;
-    bool is_noted = spool_note_peers(settings, has_peers, &err);
+    bool is_noted = spool_set_note(settings, SPOOL_HAS_PEERS, has_peers, &err);
     if (is_noted)
         logger_info("spool", has_peers ? "this host has peers, so it spools fewer pushes"
                                        : "this host no longer has peers");

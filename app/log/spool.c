@@ -94,23 +94,29 @@ bool spool_sync_dir(const char *dir, struct err *err)
     return ok;
 }
 
-#define PEERS_FILE "/has-peers"
-
-bool spool_has_peers(const struct settings *settings)
+static void note_path(const struct settings *settings, const char *note, char path[PATH_MAX])
 {
-    char dir[PATH_MAX], path[PATH_MAX + sizeof PEERS_FILE];
-    spool_path(settings, dir, sizeof dir);
-    (void)snprintf(path, sizeof path, "%s" PEERS_FILE, dir);
+    spool_path(settings, path, PATH_MAX);
+    size_t n = strlen(path);
+    (void)snprintf(path + n, PATH_MAX - n, "/%s", note);
+}
+
+bool spool_has_note(const struct settings *settings, const char *note)
+{
+    char path[PATH_MAX];
+    note_path(settings, note, path);
     return access(path, F_OK) == 0;
 }
 
-bool spool_note_peers(const struct settings *settings, bool has_peers, struct err *err)
+bool spool_set_note(const struct settings *settings, const char *note, bool holds, struct err *err)
 {
-    char dir[PATH_MAX], path[PATH_MAX + sizeof PEERS_FILE];
+    char dir[PATH_MAX], path[PATH_MAX];
     spool_path(settings, dir, sizeof dir);
-    (void)snprintf(path, sizeof path, "%s" PEERS_FILE, dir);
-    if (!has_peers)
-        return unlink(path) == 0 || err_set(err, "remove %s: %s", path, strerror(errno));
+    note_path(settings, note, path);
+    if (!holds && unlink(path) != 0 && errno != ENOENT)
+        return err_set(err, "remove %s: %s", path, strerror(errno));
+    if (!holds)
+        return spool_sync_dir(dir, err);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)
         return err_set(err, "create %s: %s", path, strerror(errno));

@@ -90,11 +90,14 @@ void spool_reader_close(struct spool_reader *r);
 /* FILE_BUFFER_DIR, else "<run_dir>/spool". */
 void spool_path(const struct settings *settings, char *out, size_t size);
 
-/* Whether other hosts shared the database when this one last had it. The note is an empty file in
- * the spool's directory, so it outlasts a restart. */
-bool spool_has_peers(const struct settings *settings);
-[[nodiscard]] bool spool_note_peers(const struct settings *settings, bool has_peers,
-                                    struct err *err);
+/* Notes say what held when this host last had its database. Each is an empty file in the spool's
+ * directory, so it outlasts a restart. */
+#define SPOOL_HAS_PEERS "has-peers"    /* other hosts shared the database */
+#define SPOOL_NO_KEY    "needs-no-key" /* no host had had a key, and no queue was encrypted */
+
+bool spool_has_note(const struct settings *settings, const char *note);
+[[nodiscard]] bool spool_set_note(const struct settings *settings, const char *note, bool holds,
+                                  struct err *err);
 
 /* Makes a rename or a removal in the directory durable. */
 [[nodiscard]] bool spool_sync_dir(const char *dir, struct err *err);

@@ -177,8 +177,12 @@ const char *push_spool_bar(const struct push_call *push)
     if (!settings->spool)
         return push->maintenance ? "push maintenance is on, and the spool is off"
                                  : "PostgreSQL cannot take the push now, and the spool is off";
+    if (!worker_has_key(push->w) && queue_list_age(push->w->encrypted_queues) == LIST_UNREAD &&
+        !spool_has_note(settings, SPOOL_NO_KEY))
+        return "PostgreSQL cannot say which queues are encrypted, and this host has no "
+               "QUEEN_ENCRYPTION_KEY to spool the push with";
     if (push->maintenance || decline_is_exhausted(push->r) || !push_is_ordered(push) ||
-        !spool_has_peers(settings))
+        !spool_has_note(settings, SPOOL_HAS_PEERS))
         return nullptr;
     return "this host cannot store the push now, and a push through another host could overtake "
            "it in the spool. Send it again, to any host";

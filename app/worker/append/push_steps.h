@@ -97,7 +97,8 @@ size_t push_whole_add(const struct push_call *push);
 
 /* Why the call may not use the spool, or NULL. A push through a peer would overtake a spooled one.
  * So a host with peers spools a call that has an ordered item only in maintenance, or as a
- * balancer's last resort. */
+ * balancer's last resort. A worker without a key that has yet to read the encrypted queues spools
+ * only if the deployment is known to need no key. */
 const char *push_spool_bar(const struct push_call *push);
 
 /* Asks the call, which keeps to its first answer. */

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "log/block_file.h"
+#include "log/spool.h"
 #include "pg/periodic.h"
 #include "pg/result.h"
 #include "pg/retry.h"
@@ -52,6 +53,7 @@ struct queue_lists {
     struct list_poll regular, urgent;
     bool wanted; /* a request waits for the urgent poll */
     bool refused;
+    bool cannot_note; /* that was logged */
     struct queue_list lists[LISTS];
 };
 
@@ -123,6 +125,21 @@ static bool poll_is_overtaken(const struct list_poll *poll)
     return poll->asked_ms + QUEUE_LIST_TRUST_MS < lists->trusted_until_ms;
 }
 
+/* For a worker that starts during an outage (push_spool_bar()). Every poll checks the note, because
+ * another worker may have written it from an older answer. */
+static void note_need_of_key(struct queue_lists *all)
+{
+    const struct settings *settings = &all->w->settings;
+    bool needs_none = !worker_has_key(all->w) && !queue_list_needs_key(all->w);
+    if (spool_has_note(settings, SPOOL_NO_KEY) == needs_none)
+        return;
+    struct err err;
+    bool is_noted = spool_set_note(settings, SPOOL_NO_KEY, needs_none, &err);
+    if (!is_noted && !all->cannot_note)
+        logger_error("spool", "cannot note whether queues need a key: %s", err.text);
+    all->cannot_note = !is_noted;
+}
+
 static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct list_poll *poll = TABLE_OWNER(job, struct list_poll, periodic.job);
@@ -137,6 +154,7 @@ static uint64_t poll_done(struct pg_job *job, const struct pg_outcome *outcome)
         all->lists[which].trusted_until_ms = poll->asked_ms + QUEUE_LIST_TRUST_MS;
     }
     list_reads_record(&all->w->slot, poll->asked_ms);
+    note_need_of_key(all);
     all->wanted = false;
     all->answered(all->w, poll->asked_ms);
     return POLL_MS;

@@ -37,9 +37,19 @@ const refusingEphemeral = () => until(async () => (await pushEphemeral()).status
 const written = () => Promise.all([appendedCount, timerCount, storedDeadLetters, ephemeralPayloads].map((read) => read(c.instance)));
 const hasPartition = async (wanted) => (await storedPartitions(c.instance)).some(({ name }) => name === wanted);
 
+const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, c.instance.runDir], { env: c.instance.env });
+
 function assertRefused(answer, what) {
     assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'encryption_key_missing', '1'], `${what}: ${answer.text}`);
     assertError(answer, 503, /"secret" is encrypted.*QUEEN_ENCRYPTION_KEY/);
+}
+
+async function assertNotSpooled() {
+    for (const queue of [SECRET, PLAIN]) {
+        const answer = await push(queue);
+        assertError(answer, 503, /which queues are encrypted.*QUEEN_ENCRYPTION_KEY.*nothing was stored/);
+        assert.deepEqual([answer.json.code, answer.headers['retry-after']], ['spool_off', '1']);
+    }
 }
 
 async function restartWorker() {
@@ -48,6 +58,15 @@ async function restartWorker() {
     await until(() => c.instance.pids().worker.some((pid) => pid !== old), 'a new worker runs');
     await until(async () => (await c.queen.get('/api/v1/whoami')).status === 200, 'a new worker serves');
 }
+
+it('a deployment that has never had a key spools in an outage, also with a new worker', async () => {
+    await until(async () => (await push('early')).json[0].status === 'queued', 'the host stores a push');
+    await postgres('stop');
+    await restartWorker();
+    await until(async () => (await push('early', { partition: 'outage' })).json[0]?.status === 'buffered', 'a push is spooled');
+    await postgres('start');
+    await until(() => hasPartition('outage'), 'the spool drains');
+});
 
 it('configure accepts encryptionEnabled without a key, and the next push is refused', async () => {
     for (const queue of [SECRET, PLAIN]) {
@@ -171,11 +190,14 @@ it('queenctl forget-key ends the refusal of ephemeral messages only, and the upg
 
 it('what is spooled in an outage enters an encrypted queue only encrypted, and holds up no other queue', async () => {
     const { runDir, env } = c.instance;
-    const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, runDir], { env });
     await postgres('stop');
     await until(async () => (await push(PLAIN)).json[0]?.status === 'buffered', 'a push is spooled');
     assertRefused(await push(SECRET), 'a worker that knows the queue');
     await restartWorker();
+    await assertNotSpooled();
+
+    // A host that was cut off while the deployment got its first key still has this note.
+    fs.writeFileSync(path.join(runDir, 'spool', 'needs-no-key'), '');
     assert.equal((await push(SECRET, { partition: 'spooled', headers: { h: 'v' } })).json[0].status, 'buffered');
     assert.equal((await push(PLAIN, { partition: 'behind' })).json[0].status, 'buffered');
     await postgres('start');
@@ -191,6 +213,15 @@ it('what is spooled in an outage enters an encrypted queue only encrypted, and h
     const spooled = async () => (await messages(SECRET)).filter((m) => m.partition === 'spooled');
     await until(async () => (await spooled()).length > 0, 'the spool drains');
     assert.deepEqual((await spooled()).map((m) => [m.data, m.headers, m.isEncrypted]), [['text', { h: 'v' }, true]]);
+});
+
+it('a host with the key spools in an outage with a new worker, and has lost the note that it needs none', async (t) => {
+    const { runDir } = c.instance;
+    await postgres('stop');
+    t.after(() => postgres('start'));
+    await restartWorker();
+    await until(async () => (await push(SECRET)).json[0]?.status === 'buffered', 'a push is spooled');
+    assert.equal(fs.existsSync(path.join(runDir, 'spool', 'needs-no-key')), false);
 });
 
 it('a worker that has never reached the database answers as one that lost it', async () => {
