@@ -1,6 +1,9 @@
 /* Judges the addresses and host names of an instance without tokens. */
 #include "base/exposure.h"
 
+#include "base/bundled_nginx.h"
+#include "base/logger.h"
+#include "base/run_file.h"
 #include "base/settings_file.h"
 
 #include <arpa/inet.h>
@@ -71,7 +74,38 @@ static bool serves_every_name(const struct settings *s)
     for (struct slice name; settings_list_next(&list, &name);)
         if (slice_is(name, "*"))
             return true;
-    return s->jwt_enabled || (*s->host_names == '\0' && !exposure_is_loopback(s->bind));
+    return s->jwt_enabled;
+}
+
+bool exposure_check_lost_key(const struct settings *s, struct err *err)
+{
+    return exposure_is_chosen(s) || !run_file_exists(s, RUN_FILE_TOKENS) ||
+           err_set(err, "this instance has required tokens, and now has no key. Set JWT_SECRET, "
+                        "JWT_PUBLIC_KEY or JWT_JWKS_URL again, or set JWT_ENABLED=false if only "
+                        "trusted clients can connect");
+}
+
+bool exposure_check_running_nginx(const struct settings *s, struct err *err)
+{
+    if (s->jwt_enabled)
+        return true;
+    struct bundled_nginx_reach reach = bundled_nginx_reach(s->run_dir);
+    if (reach.beyond_loopback && (!s->nginx || exposure_is_loopback(s->bind)))
+        return err_set(err, "tokens are off, and the running nginx still listens beyond loopback, "
+                            "unlike QUEEN_BIND and QUEEN_NGINX. Restart all of Queen");
+    if (reach.every_name && !serves_every_name(s) && run_file_exists(s, RUN_FILE_TOKENS))
+        return err_set(err, "JWT_ENABLED is now false, and the running nginx still serves every "
+                            "host name. Restart all of Queen");
+    return true;
+}
+
+void exposure_record_tokens(const struct settings *s)
+{
+    struct err err;
+    if (!s->jwt_enabled)
+        run_file_remove(s, RUN_FILE_TOKENS);
+    else if (!run_file_exists(s, RUN_FILE_TOKENS) && !run_file_write(s, RUN_FILE_TOKENS, "", &err))
+        logger_warn("settings", "%s", err.text);
 }
 
 void exposure_host_names(const struct settings *s, struct buf *out)

@@ -11,6 +11,8 @@
 #define RUN_FILE_BALANCED "balanced"
 /* Where the workers listen: a path, or ADDRESS:PORT. */
 #define RUN_FILE_LISTENING "listening"
+/* Exists if the last worker that started required tokens. It outlasts a stop. */
+#define RUN_FILE_TOKENS "requires-tokens"
 
 bool run_file_exists(const struct settings *s, const char *name);
 

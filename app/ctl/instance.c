@@ -2,6 +2,7 @@
 #include "ctl/instance.h"
 
 #include "base/control.h"
+#include "base/exposure.h"
 #include "base/logger.h"
 #include "base/settings_file.h"
 #include "base/settings_names.h"
@@ -108,6 +109,9 @@ int check_command(const struct settings *settings, int argc, char **argv)
     if (!values_only && !preflight_host(settings, print_warning, &err))
         return failed(&err);
     if (!security_check_addresses(settings, &err))
+        return failed(&err);
+    /* A unit that checks only the values may lack the key that the workers' unit is given. */
+    if (!values_only && !exposure_check_lost_key(settings, &err))
         return failed(&err);
     print_database(settings->database_url);
     return CTL_OK;

@@ -37,13 +37,15 @@ bool listener_check(const struct settings *s, struct err *err)
 {
     char text[PATH_MAX];
     return exposure_check_bind(s, err) &&
-           (!listener_address(text) || exposure_check_socket(s, text, err));
+           (!listener_address(text) || exposure_check_socket(s, text, err)) &&
+           exposure_check_lost_key(s, err) && exposure_check_running_nginx(s, err);
 }
 
 void listener_record(const struct settings *s)
 {
     char text[PATH_MAX];
     struct err err;
+    exposure_record_tokens(s);
     if (!listener_address(text))
         run_file_remove(s, RUN_FILE_LISTENING);
     else if (!run_file_write(s, RUN_FILE_LISTENING, text, &err))

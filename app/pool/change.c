@@ -204,9 +204,14 @@ static bool reload(struct pool *pool, struct generation *next, int client, struc
     static const char *const migrate[] = {"queenctl", "migrate", "--allow-newer", NULL};
     if (!load_and_warn(next, client, err) || !generation_may_follow(next, &pool->current, err) ||
         !pool_run(pool, next, check, client, err) || !front_end(pool, next, "check", client, err) ||
-        !pool_run(pool, next, migrate, client, err) || !replace_workers(pool, next, client, err))
+        !pool_run(pool, next, migrate, client, err))
         return err_prefix(err, "not reloaded");
-    if (!front_end(pool, &pool->current, "reload", client, err) ||
+    /* nginx must check host names before a worker serves without tokens. */
+    bool nginx_first = pool->current.settings.jwt_enabled && !next->settings.jwt_enabled;
+    if ((nginx_first && !front_end(pool, next, "reload", client, err)) ||
+        !replace_workers(pool, next, client, err))
+        return err_prefix(err, nginx_first ? "reloaded in part" : "not reloaded");
+    if ((!nginx_first && !front_end(pool, &pool->current, "reload", client, err)) ||
         !restart(pool, SLOT_FLUSHER, "queen-flusher", err) ||
         !restart(pool, SLOT_KEEPER, "queen-keeper", err))
         return err_prefix(err, "reloaded in part");

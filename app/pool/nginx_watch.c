@@ -1,6 +1,7 @@
-/* Finds nginx's master by its pid file, and the other processes as its children. */
+/* Finds nginx's processes as the children of its master. */
 #include "pool/nginx_watch.h"
 
+#include "base/bundled_nginx.h"
 #include "base/logger.h"
 #include "pool/watchdog.h"
 #include "shm/liveness.h"
@@ -8,7 +9,6 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,19 +23,6 @@ static void text_read(const char *path, char *text, size_t size)
     text[n > 0 ? n : 0] = '\0';
     if (fd >= 0)
         (void)close(fd);
-}
-
-/* 0 when there is none. The number in an old pid file may have gone to another program. */
-static pid_t master_find(const char *run_dir)
-{
-    char path[PATH_MAX], title[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/nginx.pid", run_dir);
-    text_read(path, title, sizeof title);
-    pid_t pid = (pid_t)strtol(title, NULL, 10);
-    (void)snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
-    text_read(path, title, sizeof title);
-    (void)snprintf(path, sizeof path, " -c %s/nginx.conf ", run_dir);
-    return strstr(title, "nginx: master process") == title && strstr(title, path) != NULL ? pid : 0;
 }
 
 static void process_look(struct nginx_watch *watch, const struct nginx_watch *last, pid_t pid,
@@ -61,7 +48,7 @@ void nginx_watch_look(struct nginx_watch *watch, const struct settings *settings
 {
     const struct nginx_watch last = *watch;
     uint64_t limit_ms = liveness_limit_ms(settings);
-    pid_t master = master_find(settings->run_dir);
+    pid_t master = bundled_nginx_master(settings->run_dir);
     char path[64], children[16384];
     watch->count = 0;
     if (master == 0)

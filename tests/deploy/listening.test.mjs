@@ -171,5 +171,12 @@ describe('in a network of its own', { skip: outcome(['unshare', '--net', 'true']
         // A pool that has crashed starts its workers without a check.
         const worker = ['timeout', '20', 'spawn-fcgi', '-n', '-s', `${dir}/worker.sock`, '--', `${checkout}/build/bin/queen-worker`];
         assertRefused(inside(worker, instance.env));
+        // The nginx that runs is still on all addresses.
+        configure('');
+        assertRefused(inside(worker, instance.env), /has required tokens, and now has no key/);
+        for (const settings of ['', 'QUEEN_NGINX=false\nQUEEN_BIND=0.0.0.0\n']) {
+            configure(`JWT_ENABLED=false\n${settings}`);
+            assertRefused(inside(worker, instance.env), /running nginx still listens beyond loopback/);
+        }
     });
 });

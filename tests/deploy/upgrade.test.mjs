@@ -109,6 +109,7 @@ it('names a refused setting also if Queen is stopped, or was started with it in 
     t.after(async () => {
         fs.writeFileSync(file, settings);
         await queen('down');
+        fs.rmSync(`${prefix}/var/lib/queen/requires-tokens`, { force: true });
         await queen('up');
     });
     await queen('down');
