@@ -61,7 +61,8 @@ it('serves local names, addresses and a request without a name', async () => {
 });
 
 it('serves the names of the setting after a reload, also through a balancer', async (t) => {
-    const balancer = await startBalancer([instance.port]), long = `${'a'.repeat(60)}.`.repeat(4) + 'example';
+    const long = `${'a'.repeat(60)}.`.repeat(4) + 'example';
+    const balancer = await startBalancer([instance.port], ['mq.example', 'a.b.shop.example', long, 'a.mq.example', 'myshop.example']);
     t.after(() => balancer.stop());
     assertRefused(await ask('mq.example', balancer.url + QUEUES), 'before the reload');
     await reloadWith(`QUEEN_HOST_NAMES=MQ.example, *.shop.example,localhost,mq.example,${long}\n`);
@@ -92,13 +93,12 @@ it('serves every name once a key has turned tokens on', async () => {
 /** @param {string[]} args @param {NodeJS.ProcessEnv} env */
 const queenctl = (args, env) => run(`${checkout}/build/bin/queenctl`, args, { env });
 
-it('applies beyond loopback only with the setting, which the images have', async () => {
+it('applies beyond loopback and in the images too', async () => {
     const names = (env) => queenctl(['config', '--host-names'], { JWT_ENABLED: 'false', ...env });
-    const image = { QUEEN_CONFIG: `${checkout}/deploy/container/defaults.env` };
-    assert.equal(await names({ QUEEN_BIND: '0.0.0.0' }), '*\n');
+    assert.equal(await names({ QUEEN_BIND: '0.0.0.0' }), '');
+    assert.equal(await names({ QUEEN_CONFIG: `${checkout}/deploy/container/defaults.env` }), '');
+    assert.equal(await names({ QUEEN_BIND: 'web1.example' }), 'web1.example\n');
     assert.equal(await names({ QUEEN_HOST_NAMES: '*' }), '*\n');
-    assert.equal(await names(image), 'localhost\n');
-    assert.equal(await names({ ...image, QUEEN_BIND: 'web1.example' }), 'localhost\nweb1.example\n');
 });
 
 it('queenctl check refuses what is not a name', async () => {

@@ -4,9 +4,10 @@ import fs from 'node:fs';
 import http from 'node:http';
 import { checkout } from '../../lib/instance.mjs';
 import { startOwnNginx } from './own_nginx.mjs';
+import { withNames } from './site.mjs';
 
 export const EXAMPLES = ['balancer', 'tenant-router'];
-/* The router needs it, and the balancer does not mind. */
+/* The router needs it, and startExample() lets the balancer admit it. */
 export const TENANT_HOST = { Host: 'alpha.queen.example.com' };
 
 /* Starts an example in front of two or more ports of 127.0.0.1. `outer` goes into the http block, and `before` and `after` around
@@ -14,7 +15,7 @@ export const TENANT_HOST = { Host: 'alpha.queen.example.com' };
 export function startExample(name, ports, { outer = '', before = '', after = '', from = {} } = {}) {
     const shipped = (file) => fs.readFileSync(`${from[file] ?? checkout}/nginx/${file}`, 'utf8');
     const hosts = ports.map((port) => `127.0.0.1:${port}`);
-    return startOwnNginx((address) => outer + shipped('queen-http.conf') + shipped(`examples/${name}.conf`)
+    return startOwnNginx((address) => outer + shipped('queen-http.conf') + withNames(shipped(`examples/${name}.conf`), TENANT_HOST.Host)
         .replace(/(?: +server 10\S+( .*\n))+/g, (_, options) => hosts.map((host) => `server ${host}${options}`).join(''))
         .replace(/"10\..*"/g, `"${hosts.join(' ')}"`)
         .replace(/listen (127\.0\.0\.1:)?6632/, `listen ${address}`)
