@@ -98,7 +98,7 @@ describe('http and errors', { concurrency: 4 }, () => {
             connection.write(`GET /status HTTP/1.1\r\nHost: ${host()}\r\n${names.map((name) => `${name}: ${'x'.repeat(bytes)}\r\n`).join('')}\r\n`);
             return connection.response().finally(() => connection.close());
         };
-        const passed = ['Authorization', 'Origin', 'Content-Type', 'If-Match', 'Access-Control-Request-Headers'];
+        const passed = ['Authorization', 'Referer', 'Content-Type', 'If-Match', 'Access-Control-Request-Headers'];
         for (const bytes of [13100, 16000]) {
             const answer = await send(passed, bytes);
             isJsonError(answer, [431]);
