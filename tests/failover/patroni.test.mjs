@@ -1,14 +1,26 @@
 // The primary of a Patroni cluster is switched over, killed and frozen while two broker hosts are under load.
 // Nothing acknowledged may be lost, undone, doubled or reordered. Recovery times are printed, not asserted.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { curl } from '../deploy/lib/setup.mjs';
 import { startInstance } from '../lib/instance.mjs';
-import { signalPostgres } from '../lib/postgres.mjs';
+import { serverDirectory, signalPostgres } from '../lib/postgres.mjs';
 import { until } from '../lib/queen.mjs';
-import { Cluster } from './lib/cluster.mjs';
+import { Cluster, nodeWithoutSecrets } from './lib/cluster.mjs';
 import { PATIENCE_MS, StrictLoad } from './lib/strict_load.mjs';
 
 const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
+
+it('neither etcd nor Patroni starts with the shipped files alone', { timeout: 120000 }, async (t) => {
+    const empty = serverDirectory(), node = await nodeWithoutSecrets(empty);
+    t.after(() => node.kill().finally(() => [empty, node.dir].forEach((dir) => fs.rmSync(dir, { recursive: true }))));
+    node.start();
+    for (const [program, reason] of [['etcd', /etcd\.crt: no such file/], ['patroni', /'password'/]]) {
+        assert.deepEqual(await node[program].ended, [1, null]);
+        assert.match(fs.readFileSync(`${node.dir}/${program}.log`, 'utf8'), reason);
+    }
+});
 
 describe('Patroni failover', () => {
     const cluster = new Cluster();
@@ -50,6 +62,15 @@ describe('Patroni failover', () => {
             await each((load) => load.abort());
         }
     }
+
+    it("etcd answers only a holder of the cluster's key", async () => {
+        const { env } = cluster.nodes[0], key = ['--cert', env.ETCD_CERT_FILE, '--key', env.ETCD_KEY_FILE];
+        for (const url of [`${env.ETCD_LISTEN_CLIENT_URLS}/v2/keys/`, `${env.ETCD_LISTEN_PEER_URLS}/members`]) {
+            assert.equal((await curl(url, '-k', '--http1.1')).status, 0);
+            assert.notEqual((await curl(url.replace('https:', 'http:'))).status, 200);
+            assert.equal((await curl(url, '-k', '--http1.1', ...key)).status, 200);
+        }
+    });
 
     it('a switchover', (t) => scenario(t, { strike: (primary, standby) => cluster.switchover(primary, standby) }));
 

@@ -24,7 +24,7 @@ export function serverDirectory() {
     return dir;
 }
 
-/* Starts a server that stays in the foreground. Its kill() resolves when it has ended. */
+/* Starts a server that stays in the foreground. `ended` and kill() resolve to [code, signal] when it has ended. */
 export function spawnServer(program, args, logFile, env = {}) {
     const log = fs.openSync(logFile, 'a');
     const child = spawn(program, args, { ...unprivileged, stdio: ['ignore', log, log], env: { PATH: `${process.env.PATH}:/usr/sbin`, ...env } });
@@ -32,6 +32,7 @@ export function spawnServer(program, args, logFile, env = {}) {
     const ended = once(child, 'exit');
     return {
         pid: child.pid,
+        ended,
         kill() {
             child.kill('SIGKILL');
             return ended;

@@ -212,7 +212,7 @@ start_worker() {
     rm -f /var/log/nginx/jobs.log
     systemctl restart nginx
     await curl -fsS -o /dev/null "$api/configure" -d '{"queue":"mail","options":{"profile":"jobs"}}'
-    (umask 077 && block runner.md 'Run it as a service' >/etc/queen/work/mail.env)
+    (umask 077 && block runner.md 'Run it as a service' | sed "s|_SECRET=$|&whsec_$(openssl rand -base64 32)|" >/etc/queen/work/mail.env)
     [ $# -eq 0 ] || echo "$1" >>/etc/queen/work/mail.env
     systemctl restart queen-work@mail
 }
@@ -442,6 +442,7 @@ case_from_release_restricted() {
     install_release
     runuser -u postgres -- psql -qc 'drop database if exists queen'
     block security.md "$section" 1 | runuser -u postgres -- psql -q
+    runuser -u postgres -- psql -qc "alter role queen_owner password 'OWNER_PASSWORD'" -c "alter role queen_app password 'APP_PASSWORD'"
     bash -exc "$(block security.md "$section" 2 | sed s/HOST/127.0.0.1/)"
     echo QUEEN_DATABASE_URL=postgresql://queen_app:APP_PASSWORD@127.0.0.1/queen >>$SETTINGS
     systemctl restart queen.target

@@ -8,15 +8,35 @@ import { databaseUrl, postgresBin, psql, serverDirectory, signalPostgres, spawnS
 import { sleep, until } from '../../lib/queen.mjs';
 
 const NUMBERS = [1, 2, 3];
+const ADDRESS = /\d+(\.\d+){3}:\d+/g;
 const shipped = (name) => fs.readFileSync(path.join(checkout, 'deploy', 'patroni', name), 'utf8');
 
-/* node.env, edited as its comments say. */
-function nodeEnvironment(number, addresses, password) {
+async function freeAddresses() {
+    const addresses = new Map();
+    for (const number of NUMBERS) {
+        for (const port of [2379, 2380, 5432, 8008]) addresses.set(`10.0.0.${number}:${port}`, `127.0.0.1:${await freePort()}`);
+    }
+    return addresses;
+}
+
+/* Runs make-secrets.sh beside a node.env with these addresses. Resolves to the directory that it has made. */
+async function makeSecrets(dir, addresses) {
+    const address = (text) => addresses.get(text) ?? assert.fail(`unknown address ${text}`);
     const [own, common] = shipped('node.env').split(/^(?=# The cluster)/m);
-    const text = (own.replaceAll('node1', `node${number}`).replaceAll('10.0.0.1', `10.0.0.${number}`) + common)
-        .replaceAll('CHANGE-ME', password)
-        .replace(/\d+(\.\d+){3}:\d+/g, (address) => addresses.get(address) ?? assert.fail(`unknown address ${address}`));
-    return Object.fromEntries([...text.matchAll(/^(\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
+    fs.writeFileSync(path.join(dir, 'node.env'), own + common.replace(ADDRESS, address));
+    fs.copyFileSync(path.join(checkout, 'deploy', 'patroni', 'make-secrets.sh'), path.join(dir, 'make-secrets.sh'));
+    await run(path.join(dir, 'make-secrets.sh'), [path.join(dir, 'secrets')]);
+    await run('chown', ['-R', `--reference=${dir}`, dir]);
+    return path.join(dir, 'secrets');
+}
+
+/* The text of a node.env, edited as the manual says. */
+function nodeEnvironment(text, number, addresses, keyDirectory) {
+    const [own, common] = text.split(/^(?=# The cluster)/m);
+    const edited = (own.replaceAll('node1', `node${number}`).replaceAll('10.0.0.1', `10.0.0.${number}`) + common)
+        .replace(ADDRESS, (address) => addresses.get(address) ?? address).replaceAll('/etc/patroni', keyDirectory);
+    assert.doesNotMatch(edited, /10\.0\.0\./);
+    return Object.fromEntries([...edited.matchAll(/^(\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
 }
 
 class Node {
@@ -54,25 +74,31 @@ class Node {
     }
 }
 
+/* The first node with the shipped node.env, for which nobody has run make-secrets.sh. `empty` is a directory without files. */
+export async function nodeWithoutSecrets(empty) {
+    return new Node(nodeEnvironment(shipped('node.env'), 1, await freeAddresses(), empty));
+}
+
 export class Cluster {
     nodes = [];
-    password = randomUUID();
+    dir = serverDirectory();
+    passwords = { queen: randomUUID() };
 
     async start() {
-        const addresses = new Map();
-        for (const number of NUMBERS) {
-            for (const port of [2379, 2380, 5432, 8008]) addresses.set(`10.0.0.${number}:${port}`, `127.0.0.1:${await freePort()}`);
-        }
-        this.nodes = NUMBERS.map((number) => new Node(nodeEnvironment(number, addresses, this.password)));
+        const addresses = await freeAddresses();
+        this.secrets = await makeSecrets(this.dir, addresses);
+        const text = fs.readFileSync(path.join(this.secrets, 'node.env'), 'utf8');
+        this.nodes = NUMBERS.map((number) => new Node(nodeEnvironment(text, number, addresses, this.secrets)));
+        this.passwords.postgres = this.nodes[0].env.PATRONI_SUPERUSER_PASSWORD;
         for (const node of this.nodes) node.start();
         await this.whole();
-        await this.psql(`create role queen login password '${this.password}'`);
+        await this.psql(`create role queen login password '${this.passwords.queen}'`);
         await this.psql('create database queen owner queen');
     }
 
     /* A role's database of the same name, on whichever of the nodes accepts writes. */
     url(role, nodes = this.nodes) {
-        return `${databaseUrl(nodes, { user: `${role}:${this.password}`, database: role })}?target_session_attrs=read-write&connect_timeout=2`;
+        return `${databaseUrl(nodes, { user: `${role}:${this.passwords[role]}`, database: role })}?target_session_attrs=read-write&connect_timeout=2`;
     }
 
     psql(sql, nodes) {
@@ -113,5 +139,6 @@ export class Cluster {
             if (process.env.QUEEN_TEST_KEEP) console.error(`kept: ${node.dir}`);
             else fs.rmSync(node.dir, { recursive: true, force: true, maxRetries: 5 });
         }
+        if (!process.env.QUEEN_TEST_KEEP) fs.rmSync(this.dir, { recursive: true });
     }
 }
