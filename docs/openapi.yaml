@@ -583,6 +583,7 @@ paths:
           connection is up, and at `QUEEN_REQUEST_TIMEOUT_MS` otherwise. `failed` means that the spool could not take it either.
         - A host with peers spools only in push maintenance, with the balancer's header `Queen-Balancer: last`, or if every item goes to the `Default` partition of a job queue, a spread queue or a task.
           Any other push that needs the spool gets 503 `spool_off`.
+          So does a push to a worker without an encryption key that started during the outage, unless the deployment is known to need no key.
         - A push that was sent to PostgreSQL without an answer gets 503 `timeout`. It is not spooled, because it may already be stored.
         - Later pushes to the partition stay behind the spooled ones on the same host.
         - Spooled messages are deduplicated when the spool drains, so a duplicate also reports `buffered`.

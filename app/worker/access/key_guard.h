@@ -3,7 +3,8 @@
  *
  * A handler that stores messages waits until the worker can decide, in key_guard_await() or in a
  * push_gate. It then calls key_guard_refuses() for each message. A push cannot wait for a lost
- * database: it goes to the spool undecided, and the keeper decides (keeper/spool.c). */
+ * database: if push_spool_bar() allows it, it goes to the spool undecided, and the keeper decides
+ * (keeper/spool.c). */
 #ifndef WORKER_KEY_GUARD_H
 #define WORKER_KEY_GUARD_H
 

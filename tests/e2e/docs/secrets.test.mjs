@@ -9,7 +9,7 @@ import { finish } from '../ctl/program.mjs';
 
 const c = useQueen();
 const files = fs.globSync(['README.md', 'docs/**/*.md', 'deploy/**/*'], { cwd: checkout })
-    .filter((file) => !['docs/changelog.md', 'docs/security.md'].includes(file) && fs.statSync(`${checkout}/${file}`).isFile());
+    .filter((file) => file !== 'docs/changelog.md' && fs.statSync(`${checkout}/${file}`).isFile());
 
 /** A value that a shell or Compose computes is not printed, and nor is one that ends in "...". */
 const PRINTED = [
