@@ -5429,7 +5429,7 @@ paths:
       summary: Mint a client token
       description: |
         The new token has the caller's tenant, and at most its roles, grants and lifetime. `{sub}` in a grant becomes `sub`.
-        It has the caller's message rate, with a budget of its own. Its messages have the `producerSub` `MINTER/~SUB`.
+        It has the caller's message rate, with a budget of its own if the caller has a grant with `{sub}`. Its messages have the `producerSub` `MINTER/~SUB`.
         It works only on the routes that grants cover: push, the pops of named queues, acks, renewals, transactions, fetches, keys, a queue's timers, and what a job worker reads and reports.
 
         | Refusal | When |

@@ -42,6 +42,7 @@ struct caller {
     struct grant_layers grants;
     struct rate rate;    /* of messages; zero = no limit */
     bool is_minted;      /* a client token */
+    bool shares_rate;    /* its messages count against its minter's budget */
     bool is_of_operator; /* an operator has minted it */
     struct slice minter; /* the name of the token that has minted it, or empty */
     double expires;      /* the exp claim of a verified token; infinite without one */

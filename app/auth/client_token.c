@@ -39,6 +39,7 @@ void client_token_write(const struct caller *caller, json_object *claims)
     if (caller->rate.count > 0) {
         json_tree_add_int(claims, "messages", caller->rate.count);
         json_tree_add_int(claims, "per_seconds", caller->rate.seconds);
+        json_tree_add_bool(claims, "shares_rate", caller->shares_rate);
     }
     json_object *layers = json_tree_add_array(claims, "layers");
     for (size_t i = 0; i < caller->grants.count; i++)
@@ -73,6 +74,7 @@ bool client_token_read(json_object *claims, struct arena *arena, struct caller *
     caller->minter = arena_copy(arena, jose_member(claims, "key"));
     caller->tenant = arena_copy(arena, jose_member(claims, "cluster"));
     caller->is_of_operator = json_object_get_boolean(json_object_object_get(claims, "of_operator"));
+    caller->shares_rate = json_object_get_boolean(json_object_object_get(claims, "shares_rate"));
     caller->rate.count = json_object_get_int(json_object_object_get(claims, "messages"));
     caller->rate.seconds = json_object_get_int(json_object_object_get(claims, "per_seconds"));
     if (!json_object_is_type(layers, json_type_array))

@@ -121,6 +121,22 @@ bool grant_layers_manage(struct grant_layers layers)
     return true;
 }
 
+static bool layer_has_template(const struct grant_layer *layer)
+{
+    for (size_t i = 0; i < layer->count; i++)
+        if (layer->grants[i].is_template)
+            return true;
+    return false;
+}
+
+bool grant_layers_have_template(struct grant_layers layers)
+{
+    for (size_t l = 0; l < layers.count; l++)
+        if (layer_has_template(&layers.list[l]))
+            return true;
+    return false;
+}
+
 const char *grant_source_name(enum grant_source source)
 {
     static const char *const names[] = {[GRANTS_FROM_QUEUES] = "the token's queues claim",
@@ -169,10 +185,7 @@ void grant_explain(const struct grant_layer *objector, const struct grant_need *
     pattern_describe("partition", need->partition, &text);
     pattern_describe("group", need->group, &text);
     pattern_describe("key", need->key, &text);
-    bool has_template = false;
-    for (size_t i = 0; i < objector->count; i++)
-        has_template |= objector->grants[i].is_template;
-    if (has_template)
+    if (layer_has_template(objector))
         BUF_PUT_LITERAL(&text, "; a grant with " GRANT_SUB " applies only to minted tokens");
     (void)err_set(err, "%s do not allow %s for %s \"%.*s\"%.*s", source, op_phrase(need->op), field,
                   SLICE_ARGS(need->name.text), SLICE_WHOLE(buf_slice(&text)));

@@ -114,6 +114,8 @@ struct grant_patterns grant_allowed_values(struct grant_layers layers, struct gr
  */
 bool grant_layers_manage(struct grant_layers layers);
 
+bool grant_layers_have_template(struct grant_layers layers);
+
 /* Words a layer's objection. `field` is what the request calls the need's name. */
 void grant_explain(const struct grant_layer *objector, const struct grant_need *need,
                    const char *field, struct err *err);

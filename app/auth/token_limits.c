@@ -6,7 +6,7 @@
 #include "auth/jose.h"
 
 struct limit {
-    const char *standard_name;
+    const char *standard_name; /* counts too if the claim was renamed; may be NULL */
     bool (*read)(json_object *value, struct arena *arena, struct caller *caller);
     /* Whether a value under a similar name may have been meant as this claim. */
     bool (*resembles)(json_object *value);
@@ -104,7 +104,8 @@ static enum token_verdict limit_read(const struct limit *limit, const char *name
     json_object *standard;
     bool is_misplaced = claim.state == CLAIM_BROKEN ||
                         claim_occurs(claims, name, CLAIM_PATH_SIGNS "_-", limit->resembles) ||
-                        (json_object_object_get_ex(claims, limit->standard_name, &standard) &&
+                        (limit->standard_name != NULL &&
+                         json_object_object_get_ex(claims, limit->standard_name, &standard) &&
                          limit->resembles(standard));
     return is_misplaced ? limit->misplaced : TOKEN_VALID;
 }
@@ -115,7 +116,7 @@ enum token_verdict token_limits_read(const struct settings *settings, json_objec
     static const struct limit limits[] = {
         {"queues", queues_read, queues_resemble, TOKEN_BAD_QUEUES, TOKEN_MISPLACED_QUEUES},
         {"grants", grants_read, grants_resemble, TOKEN_BAD_GRANTS, TOKEN_MISPLACED_GRANTS},
-        {"message_rate", rate_read, rate_resembles, TOKEN_BAD_RATE, TOKEN_MISPLACED_RATE},
+        {NULL, rate_read, rate_resembles, TOKEN_BAD_RATE, TOKEN_MISPLACED_RATE},
     };
     const char *const names[] = {settings->jwt_queues_claim, settings->jwt_grants_claim,
                                  settings->jwt_rate_claim};

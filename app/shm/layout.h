@@ -128,6 +128,7 @@ struct shm_header {
     struct spool_order spool;
     struct lease_index leases;
     struct tenant_bucket tenants[TENANT_BUCKETS];
+    uint64_t rate_salt;
     struct rate_bucket rates[RATE_BUCKETS];
     struct space_cell space;
     alignas(SHM_ALIGN) char end[];

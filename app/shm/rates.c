@@ -5,10 +5,18 @@
 
 #include "shm/layout.h"
 
+#include <stdlib.h>
+
 enum { NS_PER_US = 1000, NS_PER_S = 1000000000 };
+
+uint64_t rates_salt(const struct shm *shm)
+{
+    return shm->header->rate_salt;
+}
 
 void rates_init(struct shm *shm)
 {
+    arc4random_buf(&shm->header->rate_salt, sizeof shm->header->rate_salt);
     for (size_t i = 0; i < RATE_BUCKETS; i++)
         shm_lock_init(&shm->header->rates[i].lock);
 }

@@ -5,6 +5,9 @@
 #include "shm/shm.h"
 #include "wire/rate.h"
 
+/* A secret for the hash of a name that a client can choose, so that it cannot aim at another's. */
+uint64_t rates_salt(const struct shm *shm);
+
 /* Takes `amount`, which is at most rate.count, from the budget with this hash. One that was idle
  * has a whole period's worth. Returns 0, or else takes nothing and returns the microseconds until
  * it would have enough. */

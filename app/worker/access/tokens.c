@@ -108,6 +108,13 @@ static bool order_read(struct request *r, struct order *order, struct err *err)
            grant_check_sub(order->allow, order->sub, arena, err);
 }
 
+/* Only a grant with GRANT_SUB shows that a token is meant to mint. Any other could lift its own
+ * rate by minting for ever new subs. */
+static bool caller_shares_rate(const struct caller *minter)
+{
+    return minter->rate.count > 0 && !grant_layers_have_template(minter->grants);
+}
+
 static struct caller client_of(const struct route_call *c, const struct order *order)
 {
     struct arena *arena = request_arena(c->r);
@@ -120,6 +127,7 @@ static struct caller client_of(const struct route_call *c, const struct order *o
                             .minter = c->caller->name,
                             .is_of_operator = caller_may(c->caller, ACCESS_OPERATOR),
                             .rate = c->caller->rate,
+                            .shares_rate = caller_shares_rate(c->caller),
                             .tenant = {tenant, UUID_TEXT_SIZE}};
     grant_layers_append(&client.grants, c->caller->grants, order->sub, arena);
     grant_layers_append(&client.grants, order->allow, order->sub, arena);
@@ -162,6 +170,10 @@ static void minted_answer(const struct route_call *c, const struct order *order,
     audit_number(audit, "expires_in", minted->expires - minted->issued);
     audit_done(audit, 1);
 
+    if (caller_shares_rate(c->caller))
+        request_warn(c->r,
+                     INPUT_NOTE "the new token shares the caller's budget of messages, because "
+                                "the caller has no grant with " GRANT_SUB);
     struct buf body = {0};
     BUF_PUT_LITERAL(&body, "{\"token\":");
     json_write_string(&body, buf_slice(&minted->token));

@@ -9,4 +9,7 @@
  * budget lacks them, and the request was answered 429. */
 [[nodiscard]] bool message_rate_refuses(struct worker *w, struct request *r, size_t count);
 
+/* Before a schedule is stored. True: the token has a rate, and the request was answered 403. */
+[[nodiscard]] bool message_rate_refuses_schedule(struct request *r);
+
 #endif

@@ -15,6 +15,7 @@
 #include "worker/access/change_guard.h"
 #include "worker/access/gate.h"
 #include "worker/access/key_guard.h"
+#include "worker/admission/message_rate.h"
 #include "worker/call/confirm.h"
 #include "worker/control/reader_options.h"
 #include "worker/core/listing.h"
@@ -371,7 +372,8 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *)
     }
     if (!schedules_start(call->r, &apply->file))
         return 0;
-    if (matched < apply->file.schedule_count && storage_refuses(call->w, call->r))
+    if (matched < apply->file.schedule_count &&
+        (message_rate_refuses_schedule(call->r) || storage_refuses(call->w, call->r)))
         return 0;
     if (!apply->dry_run && call->audit == NULL)
         call->audit = audit_open(call->r, &call->pg, "queues.apply", false, NULL, 0);

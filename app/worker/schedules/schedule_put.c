@@ -15,6 +15,7 @@
 #include "worker/access/key_guard.h"
 #include "worker/access/size_guard.h"
 #include "worker/access/task_guard.h"
+#include "worker/admission/message_rate.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 #include "worker/schedules/schedule_condition.h"
@@ -133,7 +134,7 @@ static int look_render(struct admin_call *call, const PGresult *r, struct buf *b
     time_zone_release();
     if (!valid)
         request_answer_error(call->r, 400, "%s", err.text);
-    else if (!storage_refuses(call->w, call->r))
+    else if (!message_rate_refuses_schedule(call->r) && !storage_refuses(call->w, call->r))
         admin_call_next(call, &write_statement, write_build, write_render);
     return 0;
 }

@@ -18,7 +18,8 @@ describe('a message rate', () => {
 
     it('is inherited, and gives each client one budget over all workers and tokens', async () => {
         const queue = unique(), admin = await withClaims(c, {});
-        const backend = withToken(c, (await c.instance.queenctl('token', '--role', 'write-only', '--sub', 'fleet', '--message-rate', '20/d')).trim());
+        const backend = withToken(c, (await c.instance.queenctl('token', '--role', 'write-only', '--sub', 'fleet', '--message-rate', '20/d',
+            '--queue', queue, '--grant', 'queue={sub},ops=produce')).trim());
         const answers = await Promise.all(Array.from({ length: 30 }, async () => (await mint(backend, 'van')).push({ queue })));
         const refused = answers.filter(({ status }) => status !== 201);
         assert.equal(refused.length, 10);
@@ -31,6 +32,17 @@ describe('a message rate', () => {
         for (const who of [await mint(backend, 'van-2'), namesake, backend, ofOtherTenant]) assert.equal((await who.push(...items(queue, 20))).status, 201);
         const operator = await withClaims(c, { role: 'operator' });
         assert.match((await operator.send('GET', '/metrics/prometheus')).text, /class="producing",reason="client_rate"\} 10\n/);
+    });
+
+    it('cannot be lifted by minting or by a schedule', async () => {
+        const queue = unique(), van = await withClaims(c, { sub: unique(), message_rate: '2/d', queues: [queue] });
+        assert.match((await van.send('POST', `${V1}/tokens`, { sub: 'a' })).headers['queen-warning'], /shares the caller's budget/);
+        for (const who of [van, await mint(van, 'a')]) assert.equal((await who.push({ queue })).status, 201);
+        assertLimited(await (await mint(van, 'b')).push({ queue }));
+        const schedule = { everySeconds: 1, payload: 1 }, file = { queues: { [queue]: { schedules: { s: schedule } } } };
+        for (const request of [['PUT', `${V1}/schedules/${queue}/s`, schedule], ['POST', `${V1}/apply`, file], ['POST', `${V1}/definitions`, file]]) {
+            assertRefusal(await van.send(...request), 403, 'forbidden', /cannot store a schedule/);
+        }
     });
 
     it('refuses a batch whole, and says if it can never fit', async () => {

@@ -259,6 +259,14 @@ static void never_takes_unreadable_queues_for_all(void **)
     expect("'queues':['a']", TOKEN_MISPLACED_QUEUES);
 }
 
+static void leaves_a_foreign_rate_alone_once_the_claim_is_renamed(void **)
+{
+    settings.jwt_rate_claim = "queen_rate";
+    expect("'message_rate':'fast'", TOKEN_VALID);
+    expect("'queen_rate':'600/m'", TOKEN_VALID);
+    assert_true(token.caller.rate.count == 600 && token.caller.rate.seconds == 60);
+}
+
 static void grants_no_role_for_an_unreadable_claim(void **)
 {
     settings.jwt_roles_array_claim = "m.roles";
@@ -321,6 +329,7 @@ int main(void)
         TOKEN_TEST(decides_who_is_an_operator),
         TOKEN_TEST(derives_tenant_ids),
         TOKEN_TEST(never_takes_unreadable_queues_for_all),
+        TOKEN_TEST(leaves_a_foreign_rate_alone_once_the_claim_is_renamed),
         TOKEN_TEST(grants_no_role_for_an_unreadable_claim),
         TOKEN_TEST(splits_only_scopes_at_spaces),
         TOKEN_TEST(accepts_several_names_for_a_role),
