@@ -16,7 +16,8 @@ enum { POLL_MS = QUEUE_LIST_TRUST_MS / 4 };
 
 struct listed_queue {
     uint64_t hash;
-    int64_t value; /* of the list's option */
+    int64_t value;     /* of the list's option */
+    struct slice name; /* empty unless the list is exact */
 };
 
 struct queue_list {
@@ -25,6 +26,8 @@ struct queue_list {
     struct listed_queue *entries; /* by hash; a collision only lists one queue more */
     size_t count;
     int64_t fallback; /* the value of every other queue */
+    bool is_exact;    /* it compares names too, because a collision would do harm */
+    struct arena names;
 };
 
 enum {
@@ -76,7 +79,18 @@ enum { POLL_LIST, POLL_DIGEST, POLL_NAME, POLL_VALUE };
 static int hash_compare(const void *left, const void *right)
 {
     const struct listed_queue *a = left, *b = right;
-    return (a->hash > b->hash) - (a->hash < b->hash);
+    if (a->hash != b->hash)
+        return a->hash > b->hash ? 1 : -1;
+    if (a->name.n != b->name.n)
+        return a->name.n > b->name.n ? 1 : -1;
+    return a->name.n == 0 ? 0 : memcmp(a->name.p, b->name.p, a->name.n);
+}
+
+static struct listed_queue entry_new(struct queue_list *list, struct slice name, int64_t value)
+{
+    return (struct listed_queue){table_hash(name, (struct slice){0}), value,
+                                 list->is_exact ? arena_copy(&list->names, name)
+                                                : (struct slice){0}};
 }
 
 static void poll_build(struct pg_job *job, struct pg_params *params)
@@ -101,12 +115,12 @@ static void poll_update_list(struct queue_list *list, int which, const PGresult 
             list->digest = pg_get_int8(result, row, POLL_DIGEST);
             list->entries = mem_realloc(list->entries, (size_t)rows * sizeof *list->entries);
             list->count = 0;
+            arena_free(&list->names);
             replaced = true;
         }
         if (!pg_is_null(result, row, POLL_NAME))
-            list->entries[list->count++] = (struct listed_queue){
-                table_hash(pg_get_bytes(result, row, POLL_NAME), (struct slice){0}),
-                pg_get_int8(result, row, POLL_VALUE)};
+            list->entries[list->count++] = entry_new(list, pg_get_bytes(result, row, POLL_NAME),
+                                                     pg_get_int8(result, row, POLL_VALUE));
         else if (!pg_is_null(result, row, POLL_VALUE))
             list->fallback = pg_get_int8(result, row, POLL_VALUE);
     }
@@ -168,24 +182,30 @@ static uint64_t urgent_skip(struct pg_job *job)
     return wanted ? 0 : UINT32_MAX;
 }
 
-static void blocks_add(struct slice name, int64_t ends_us, void *entries)
+struct recall {
+    struct queue_list *list;
+    struct buf entries;
+};
+
+static void blocks_add(struct slice name, int64_t ends_us, void *context)
 {
-    const struct listed_queue entry = {table_hash(name, (struct slice){0}), ends_us};
-    buf_put(entries, &entry, sizeof entry);
+    struct recall *recall = context;
+    const struct listed_queue entry = entry_new(recall->list, name, ends_us);
+    buf_put(&recall->entries, &entry, sizeof entry);
 }
 
 /* No digest is negative, so the first answer replaces what the file had. */
 static void blocks_recall(const struct settings *settings, struct queue_list *list)
 {
-    struct buf entries = {0};
+    struct recall recall = {.list = list};
     struct err err;
-    if (!block_file_read(settings, blocks_add, &entries, &err))
+    if (!block_file_read(settings, blocks_add, &recall, &err))
         logger_error("worker", "blocks apply only once the database answers: %s", err.text);
-    if (entries.n == 0)
+    if (recall.entries.n == 0)
         return;
     list->digest = -1;
-    list->entries = (struct listed_queue *)(void *)entries.p;
-    list->count = entries.n / sizeof *list->entries;
+    list->entries = (struct listed_queue *)(void *)recall.entries.p;
+    list->count = recall.entries.n / sizeof *list->entries;
     qsort(list->entries, list->count, sizeof *list->entries, hash_compare);
 }
 
@@ -207,6 +227,7 @@ void queue_lists_start(struct worker *w, void (*answered)(struct worker *w, uint
     w->capped_queues = &all->lists[LIST_CAPPED];
     w->filtered_groups = &all->lists[LIST_FILTERED];
     w->blocks = &all->lists[LIST_BLOCKS];
+    w->blocks->is_exact = true;
     blocks_recall(&w->settings, w->blocks);
     /* The ack lane has only short statements, so the poll rarely waits there. */
     pg_periodic_start(&all->regular.periodic, w->loop, w->ack_lane);
@@ -239,7 +260,8 @@ static const struct listed_queue *queue_list_find(const struct queue_list *list,
 {
     if (list->count == 0)
         return NULL;
-    struct listed_queue key = {.hash = table_hash(queue, (struct slice){0})};
+    struct listed_queue key = {.hash = table_hash(queue, (struct slice){0}),
+                               .name = list->is_exact ? queue : (struct slice){0}};
     return bsearch(&key, list->entries, list->count, sizeof key, hash_compare);
 }
 
