@@ -1,34 +1,33 @@
 -- suspension_json_v1: a tenant's suspension, with the hosts that may still have its requests or
 -- spooled pushes.
 --
--- Algorithm:  those are the hosts that have not confirmed it, unless they have stopped with an
---             empty spool. A reload stops the keeper too, so a stop counts only after ten seconds.
---             A host that runs reports every minute.
+-- Algorithm:  those are the hosts that have not confirmed it, unless their keeper has stopped with
+--             an empty spool and no worker connected. A host that runs reports every minute.
 -- Tables:     metrics_last, metrics_minute (read)
 -- Locks:      none
 create or replace function queen.suspension_json_v1(p_suspension queen.blocks)
 returns json
 language sql stable
 as $$
-    with report as (
-        select latest.host, latest.instance, latest.taken_at,
-               latest.queue_defaults is null
-                   and latest.taken_at < now() - interval '10 seconds' as has_stopped
-        from queen.metrics_last latest
-        where jsonb_build_array(latest.host, latest.instance) <> all (p_suspension.confirmed_by)
-    ), awaited as (
-        select report.*,
-               report.has_stopped or report.taken_at < now() - interval '3 minutes' as is_away
-        from report
+    with unconfirmed as (
+        select report.host, report.instance, report.taken_at, figures.spooled,
+               report.queue_defaults is null and coalesce(figures.connections, 0) = 0 as has_stopped
+        from queen.metrics_last report
         left join lateral (
-            select queen.json_number_v1(series.gauges, 'spool_pending') as spooled
+            select queen.json_number_v1(series.gauges, 'spool_pending') as spooled,
+                   queen.json_number_v1(series.gauges, 'database_connections') as connections
             from queen.metrics_minute series
             where series.minute between report.taken_at - interval '3 minutes' and report.taken_at
               and (series.host, series.instance) = (report.host, report.instance)
             order by series.minute desc
             limit 1
-        ) as at_stop on true
-        where not report.has_stopped or at_stop.spooled > 0
+        ) as figures on true
+        where jsonb_build_array(report.host, report.instance) <> all (p_suspension.confirmed_by)
+    ), awaited as (
+        select host, instance, taken_at,
+               has_stopped or taken_at < now() - interval '3 minutes' as is_away
+        from unconfirmed
+        where not has_stopped or spooled > 0
     )
     select json_build_object(
         'tenant', p_suspension.tenant,

@@ -123,7 +123,6 @@ describe('a suspension', () => {
         far.relay.server.listen(far.relay.port, '127.0.0.1');
         await until(async () => (await awaited(tenant)).length === 0, 'the host is back, and confirms');
         await far.instance.down();
-        await ageHostReport(near.instance, far.instance, '11 seconds');
         await ctl([(await newTenant()).tenant]);
     });
 });

@@ -33,39 +33,44 @@ update queen.blocks set ends_at = now() where sub = 'a';
 select lives_ok(format('select queen.block_put_v1(%L, %L, 0, %3$L, %3$L)', :'tenant', 'b', ''),
                 'a block that has ended makes room');
 
--- A host that has stopped counts only with pushes in its spool.
-select queen.metrics_rollup_v1(host, 'run', '{requests}', '{1}', '{spool_pending}', array[spooled],
-                               defaults)
+-- A keeper that has stopped counts only with workers beside it, or pushes in its spool.
+select queen.metrics_rollup_v1(host, 'run', '{requests}', '{1}',
+                               '{spool_pending,database_connections}', gauges, defaults)
 from (values ('{}'::jsonb), (null)) as report (defaults),
-     (values ('clean', 0::bigint), ('spooled', 2)) as hosts (host, spooled)
+     (values ('clean', '{0,0}'::bigint[]), ('serving', '{0,8}'), ('spooled', '{2,0}'))
+         as hosts (host, gauges)
 order by defaults nulls last \g /dev/null
 create function pg_temp.awaited(p_tenant uuid) returns text language sql as $$
     select string_agg(concat(host ->> 'host', ' ', host -> 'away'), ', ')
     from json_array_elements(queen.block_put_v1(p_tenant, '', 0, '', '')::json -> 'waitingFor')
         as host $$;
-select is(pg_temp.awaited(:'tenant'), 'clean false, spooled false', 'a stop may be a reload');
-update queen.metrics_last set taken_at = taken_at - interval '2 minutes';
-update queen.metrics_minute set minute = minute - interval '2 minutes';
-select is(pg_temp.awaited(:'tenant'), 'spooled true', 'later, only the spool matters');
+select is(pg_temp.awaited(:'tenant'), 'serving false, spooled true');
+update queen.metrics_last set taken_at = taken_at - interval '4 minutes';
+update queen.metrics_minute set minute = minute - interval '4 minutes';
+select is(pg_temp.awaited(:'tenant'), 'serving true, spooled true', 'a silent host is away');
 select queen.suspensions_confirm_v1('spooled', 'run', '{}') as ids \gset
 select is(queen.suspensions_confirm_v1('spooled', 'run', :'ids'), null);
-select is(pg_temp.awaited(:'tenant'), null, 'a repeat keeps the confirmations');
+select is(pg_temp.awaited(:'tenant'), 'serving true', 'a repeat keeps the confirmations');
 select ok(queen.block_delete_v1(:'tenant', ''));
-select isnt(pg_temp.awaited(:'tenant'), null);
+select is(pg_temp.awaited(:'tenant'), 'serving true, spooled true');
 select isnt(queen.suspensions_confirm_v1('spooled', 'run', :'ids'), null,
             'a late confirmation does not count for the next suspension');
 
--- A page of timers reads no more than itself.
+-- A page of timers reads no more than itself, however many timers it and other tenants have.
 create function pg_temp.page_reads(p_timers int) returns numeric language plpgsql as $$
 begin
     insert into queen.log_timers (queue, timer_key, partition, deliver_at, visible_at, txn,
                                   message_id, hash, blob, created_at, updated_at)
-    select 'q', n, 'p', now(), now(), '', gen_random_uuid(), '', '', now(), now()
-    from generate_series(1, p_timers) as n
+    select name, n, 'p', now(), now(), '', gen_random_uuid(), '', '', now(), now()
+    from generate_series(1, p_timers) as n,
+         unnest(array['q', rpad('7c9e6679-7425-40de-944b-e07fc1f90ae7/q', 514)]) as name
     on conflict do nothing;
-    return pg_temp.rows_read('log_timers', $q$ select * from queen.block_timers_v1('q', '2') $q$);
+    return pg_temp.rows_read('log_timers', $q$ select * from queen.block_timers_v1('', '') $q$);
 end $$;
 select cmp_ok(pg_temp.page_reads(n), '<=', 1010::numeric, 'a page among ' || n || ' timers')
-from unnest('{3000,30000}'::int[]) as n;
+from unnest('{1500,15000}'::int[]) as n;
+select results_eq($$ select queue collate "default", count(*) from queen.block_timers_v1('', '')
+                     group by 1 $$,
+                  $$ values ('q', 1000::bigint) $$, 'and has only its own tenant');
 
 select * from finish();
