@@ -102,19 +102,21 @@ struct deletion {
 };
 
 /* Prints what the tenant has. False: the count has failed. */
-static bool tenant_count(PGconn *pg, const char *tenant, bool *has_data)
+static bool tenant_count(PGconn *pg, const char *tenant)
 {
-    PGresult *rows =
-        tenant_query(pg, "select * from queen.tenants_list_v1() t where t.tenant = $1", tenant);
+    PGresult *rows = tenant_query(
+        pg,
+        "select t.*, waiting.outbox"
+        " from (select count(*) as outbox from queen.outbox where queen.name_tenant_v1(queue) = $1)"
+        " as waiting left join queen.tenants_list_v1() t on t.tenant = $1",
+        tenant);
     if (rows == NULL)
         return false;
-    *has_data = PQntuples(rows) > 0;
     struct buf counts = {0};
-    for (int col = 1; *has_data && col < PQnfields(rows); col++)
+    for (int col = 1; col < PQnfields(rows); col++)
         buf_printf(&counts, "%s%s %s", col > 1 ? ", " : "", PQfname(rows, col),
-                   PQgetvalue(rows, 0, col));
-    if (*has_data)
-        terminal_note("To delete permanently: %.*s.", SLICE_WHOLE(buf_slice(&counts)));
+                   PQgetisnull(rows, 0, col) ? "0" : PQgetvalue(rows, 0, col));
+    terminal_note("To delete permanently: %.*s.", SLICE_WHOLE(buf_slice(&counts)));
     buf_free(&counts);
     PQclear(rows);
     return true;
@@ -124,16 +126,12 @@ static int tenant_delete(const struct settings *settings, PGconn *pg, const stru
 {
     char tenant[UUID_TEXT_SIZE + 1] = {0};
     struct tally tally = {0};
-    bool has_data;
     uuid_format(&order->tenant, tenant);
-    if (!tenant_count(pg, tenant, &has_data))
+    if (!tenant_count(pg, tenant))
         return CTL_FAILED;
-    if (order->is_dry_run) {
-        if (!has_data)
-            (void)printf("tenant %s has no data\n", tenant);
+    if (order->is_dry_run)
         return CTL_OK;
-    }
-    if (has_data && !terminal_confirm(order->is_agreed))
+    if (!terminal_confirm(order->is_agreed))
         return CTL_FAILED;
     local_audit_open(settings);
     tenant_audit(tenant, "started", &tally);

@@ -134,6 +134,7 @@ describe('queenctl tenant delete', () => {
         const tenant = randomUUID(), who = await withClaims(c, { tenant });
         await who.push({ queue: 'a' }, { queue: 'a' }, { queue: 'b' });
         await assert.rejects(c.instance.queenctl('tenant', 'delete', tenant), /To delete permanently: queues 2, messages 3, keys 0[^]*add --yes/);
+        await assert.rejects(c.instance.queenctl('tenant', 'delete', randomUUID()), /queues 0.*outbox 0[^]*add --yes/);
         await c.instance.queenctl('tenant', 'delete', tenant, '--dry-run', '--yes');
         await who.ok('GET', `${V1}/resources/queues/a`);
         assert.match(await c.instance.queenctl('tenant', 'delete', tenant, '--yes'), /deleted/);
