@@ -122,7 +122,7 @@ static void small_shm(void **state)
     struct err err;
     struct dedup_stats stats;
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount("tmpfs", "/dev/shm", "tmpfs", 0, "size=5500k") != 0)
+        mount("tmpfs", "/dev/shm", "tmpfs", 0, "size=6900k") != 0)
         _exit(77);
     f->settings.dedup_cache_mb = 1024;
     f->settings.ack_registry_mb = 64;

@@ -184,7 +184,7 @@ static void test_half_made_segment_is_made_anew(void **)
     shm_detach(attach());
     assert_true(shm_remove(&settings, &err));
     fd = open_segment(O_RDWR | O_CREAT | O_EXCL); /* died before the magic word */
-    assert_int_equal(ftruncate(fd, 2 << 20), 0);
+    assert_int_equal(ftruncate(fd, sizeof(struct shm_header)), 0);
     (void)close(fd);
     struct shm *shm = attach();
     assert_int_equal(atomic_load(&shm->header->magic), SHM_MAGIC);
