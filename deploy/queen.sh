@@ -5,7 +5,7 @@
 #   run     starts it, stays until Ctrl-C or TERM, stops it
 #   serve   as run, for containers: logs on stdout, and waits for the database
 #   reload  gives it the current programs and settings file, without an outage;
-#           in a checkout, it restarts if the new schema does not serve the running programs
+#           in a checkout, it restarts if the new schema or shared memory does not suit the running programs
 #   upgrade gives it newly installed programs: by a reload if possible, else by a restart
 #   down    stops everything of it, also what is left after a crash
 #   status  what runs; exit 0 when it is healthy, 4 when it serves but an upgrade is unfinished, else 3

@@ -94,6 +94,10 @@ restart_by_systemd() {
         fail_installation "Queen has restarted, but is unhealthy until its migration succeeds: see journalctl -u queen-migrate"
 }
 
+shared_memory_has_changed() {
+    [[ $(instance_queenctl status --upgrade 2>&1) == *'needs a restart'* ]]
+}
+
 # For a checkout. The pool has checked the settings before its migration is refused.
 reload_or_restart() {
     local said
@@ -102,9 +106,12 @@ reload_or_restart() {
         return 0
     fi
     echo "$said" >&2
-    [[ $said == *"$ONE_OLD_HOST"* || $said == *"$OLD_HOSTS"* ]] || exit 1
     find_starter
-    migration_failed "$said"
+    if [[ $said == *"$ONE_OLD_HOST"* || $said == *"$OLD_HOSTS"* ]]; then
+        migration_failed "$said"
+    elif [[ $said != *'the new workers did not start'* ]] || ! shared_memory_has_changed; then
+        exit 1
+    fi
     refuse_restart
     refuse_other_environment
     restart_by_script

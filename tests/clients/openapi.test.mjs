@@ -141,8 +141,8 @@ describe('Schemathesis', () => {
         const served = answers.filter(({ status }) => status === 200 || status === 201);
         t.diagnostic(`seed ${SEED}: ${answers.length} requests to ${operations.length} operations, ${served.length} served`);
         const unserved = operations.map((o) => o.operationId).filter((id) => !served.some(({ operation }) => operation === id));
-        // Minting needs authentication, which is off here. tests/e2e/core/client_tokens.test.mjs covers it.
-        assert.deepEqual(unserved, ['mintToken'], 'operations without a successful answer');
+        // These need authentication, which is off here. client_tokens and blocks in tests/e2e/core cover them.
+        assert.deepEqual(unserved, ['mintToken', 'blockSubject'], 'operations without a successful answer');
         for (const kind of ['worker', 'flusher', 'keeper']) assert.deepEqual(c.instance.pids()[kind], pids[kind], `the ${kind} was restarted`);
     });
 

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { HOUR, wide } from '../lib/jobs.mjs';
+import { storeBlock } from '../lib/internals/host_knowledge.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 import { layoutFaults } from './lib/layout.mjs';
@@ -54,6 +55,7 @@ describe('dashboard with long names', () => {
     /* Each is a page, its parameters, and perhaps a button that opens a dialog. */
     const views = () => [
         ...['overview', 'queues', 'jobs', 'workers', 'groups', 'messages', 'traces', 'dead-letters', 'schedules', 'kv', 'system'].map((page) => [page, {}]),
+        ['blocks', {}, 'Block a subject'],
         ...['diagnosis', 'groups', 'leases', 'partitions', 'options'].map((tab) => ['queue', { queue, tab }]),
         ['queue', { queue: jobs }], ['queue', { queue: jobs, tab: 'diagnosis' }], ['queue', { queue: reader }, 'Edit sources'],
         ['job', { queue: jobs, transactionId: long('retrying') }, 'Cancel'], ['flow', { key }], ['worker', { id: WORKER, queue: jobs }],
@@ -76,6 +78,7 @@ describe('dashboard with long names', () => {
     before(async () => {
         await fillOrderedQueue();
         await fillJobQueue();
+        await storeBlock(c.instance, long('subject'), long('reason'));
         await until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.system.systemUpdated, 'a measurement');
         browser = await launch();
         ui = await Dashboard.open(browser, c.instance.url);

@@ -54,7 +54,7 @@ for (const commit of RELEASES) {
             assert.match(await queen.instance.up(), /already up/);
             if (RELEASES.indexOf(commit) >= FIRST_RELOADED) {
                 const output = await run(`${checkout}/deploy/queen.sh`, ['reload'], { env: queen.instance.env });
-                assert.equal(/^restarting[^]*^Queen is up/m.test(output), !isServed, output);
+                assert.match(output, /^restarting[^]*^Queen is up/m); // for the schema, or for the shared memory's layout
             } else {
                 await queen.instance.down();
                 await queen.instance.up();

@@ -36,3 +36,7 @@ export const makeRoomSlowly = (instance, queue) =>
 /* Makes the last report of `host` so much older, in the database of `instance`. */
 export const ageHostReport = (instance, host, interval) => instance.psql(
     `update queen.metrics_last set taken_at = taken_at - ${literal(interval)}::interval where instance = ${literal(host.runDir)}`);
+
+/* Blocks a subject of the default tenant, which the route refuses without tokens. */
+export const storeBlock = (instance, sub, reason) => instance.psql(
+    `select queen.block_put_v1(queen.tenant_default_v1()::uuid, ${literal(sub)}, 3600, ${literal(reason)}, ${literal(sub)})`);
