@@ -7,14 +7,20 @@ from scenario import Scenario, data, items, patiently, until
 
 class Consuming(Scenario):
     async def consume(self, builder, handler):
-        """Runs the consumers until the queue is drained."""
+        """Runs the consumers until the queue is drained. Each run of the handler renews the patience."""
         async def drained():
             return (await self.client.admin.get_queue_depth(self.name, "g"))["pending"] == 0 and self.runs
+
+        async def has_moved():
+            return len(self.runs) > runs or await drained()
 
         stop = asyncio.Event()
         consumers = asyncio.ensure_future(builder.timeout_millis(500).consume(handler, signal=stop))
         try:
-            await until(drained)
+            while not await drained():
+                runs = len(self.runs)
+                await asyncio.sleep(0.05)
+                await until(has_moved)
         finally:
             stop.set()
         await patiently(consumers)

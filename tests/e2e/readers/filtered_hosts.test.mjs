@@ -96,7 +96,7 @@ describe('a filtered group on two hosts', () => {
         }
         assert.equal((await transact(await granted({ partition: 'Q' }), link)).status, 403);
         for (const stranger of [await granted({}, {}), await granted({}, { 'X-Queen-Tenant': randomUUID() })]) {
-            assert.equal((await pop(stranger)).json.code, 'queue_not_found');
+            assert.equal((await pop(stranger)).json.code, 'scope_denied'); // in its tenant, this pop would be the group's first
             for (const answer of [await stranger.ack(ack), await transact(stranger, { type: 'ack', ...ack }), await transact(stranger, link)])
                 assert.doesNotMatch(answer.text, /"success":true/);
         }
