@@ -333,13 +333,13 @@ static const struct command commands[] = {
     {TASK_OPERATE, "shm-remove", "[--force]",
      "Remove the shared memory segment, unless a process uses it.", shm_remove_command},
     {TASK_ACCESS, "token",
-     "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--grant GRANT]... [--tenant TENANT]",
+     "--role ROLE [--sub NAME] [--ttl 30d] [--queue NAME]... [--grant GRANT]... [--tenant TENANT] "
+     "[--message-rate RATE]",
      "Print a token signed with JWT_SECRET.\n"
      "ROLE is admin, read-write, read-only, write-only or, with tenants, operator.\n"
-     "--queue confines the token to a queue, or to a prefix such as 'billing.*'.\n"
+     "--queue confines it to a queue, or a prefix such as 'billing.*'. A RATE is such as 600/m.\n"
      "A GRANT is queue=NAME[,partition=NAME][,group=NAME],ops=produce,consume\n"
-     "or {kv=NAMESPACE|timers=QUEUE}[,key=KEY],ops=read,write.\n"
-     "--message-rate 600/m limits its messages, and those of each client that it mints for.",
+     "or {kv=NAMESPACE|timers=QUEUE}[,key=KEY],ops=read,write.",
      mint_command},
     {TASK_ACCESS, "tenant", "list [--json] | delete <uuid> [--dry-run] [--yes] | id NAME",
      "List the tenants, or delete all data of one.\n"

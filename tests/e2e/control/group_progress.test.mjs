@@ -13,7 +13,7 @@ const GROUP = { consumerGroup: NAME, subscriptionMode: 'all', leaseSeconds: 900 
 const route = (queue, group = NAME) => `/api/v1/consumer-groups/${encodeURIComponent(group)}/queues/${queue}`;
 
 describe("a group's progress in a queue", { concurrency: 12 }, () => {
-    const c = useQueen();
+    const c = useQueen({ env: { QUEEN_ADMIT_WAIT_MS: '50000' } }); // on a busy machine, twelve reports at once would get 429
 
     async function ok(request) {
         const answer = await request;
