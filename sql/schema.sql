@@ -372,6 +372,16 @@ create table queen.reader_counts (
     foreign key (group_id) references queue_sources(group_id) on delete cascade
 );
 
+-- The source's offset of a filtered group's replay, or of a leased copy that is deleted (functions/readers/README.md).
+create table queen.filter_origins (
+    partition_id uuid not null,
+    "offset" bigint not null,  -- in the hidden queue; below zero for a replay that has no copy
+    source_offset bigint not null,
+    primary key (partition_id, "offset"),
+    foreign key (partition_id) references log_catalog(id) on delete cascade
+);
+create index filter_origins_source on filter_origins (partition_id, source_offset);
+
 -- The cursor and lease of one group in one partition. Find it through log_cursor_v1, and change it by the rules in functions/cursor/.
 -- The released_* columns describe the ack that ended the last lease, so that its repeat gets the same answer.
 create table queen.log_consumers (

@@ -18,6 +18,8 @@ struct registry_batch {
     uint64_t queue;              /* table_hash(queue name, ""): who to wake when it is released */
     bool single; /* a first delivery of one small message: a pop may follow its ack */
     uint32_t offsets_checksum; /* the sum of txn_hash_at() over the delivered messages */
+    /* The offsets that a filtered group was shown lie in this range; otherwise both are 0. */
+    int64_t first_origin, origins_end;
 };
 
 /* The part of a batch that an ack completes. */

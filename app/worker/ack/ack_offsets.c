@@ -23,21 +23,23 @@ bool ack_offsets_any(struct ack_item *const *items, size_t count)
 bool ack_offsets_confirm(struct ack_item *const *items, size_t count,
                          const struct registry_batch *batch, const struct registry_part *part)
 {
-    int64_t first = part->upto - part->count + 1;
-    bool in_order = part->count < batch->message_count;
+    bool has_gaps = batch->origins_end > 0;
+    int64_t first = has_gaps ? batch->first_origin : part->upto - part->count + 1;
+    int64_t last = has_gaps ? batch->origins_end - 1 : part->upto;
+    bool in_order = part->count < batch->message_count && !has_gaps;
     uint32_t checksum = 0;
     size_t named = 0;
     for (size_t i = 0; i < count; i++) {
         int64_t offset = items[i]->named_offset;
         if (!items[i]->names_offset)
             continue;
-        if (offset < first || offset > part->upto || (in_order && offset != first + (int64_t)i))
+        if (offset < first || offset > last || (in_order && offset != first + (int64_t)i))
             return false;
         checksum += txn_hash_at(&items[i]->hash, offset);
         named++;
     }
     /* A wrong offset inside the batch changes no result, so only its warning depends on this. */
-    if (!in_order && named == count && checksum != batch->offsets_checksum)
+    if (!in_order && !has_gaps && named == count && checksum != batch->offsets_checksum)
         return false;
     for (size_t i = 0; i < count; i++)
         items[i]->names_offset = false;

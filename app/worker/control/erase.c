@@ -89,17 +89,13 @@ static void erase_warn(const struct erase *erase, const PGresult *plan)
 
 static void erase_write_readers(const struct erase_target *readers, struct buf *body)
 {
-    bool has_any = false;
     for (const struct erase_target *reader = readers; reader != NULL; reader = reader->next) {
-        if (scope_is_hidden_name(reader->queue))
-            continue;
-        buf_put_slice(body, slice_of(has_any ? "," : ",\"erasedReaders\":["));
-        has_any = true;
+        buf_put_slice(body, slice_of(reader == readers ? ",\"erasedReaders\":[" : ","));
         BUF_PUT_LITERAL(body, "{\"queue\":");
         json_write_string(body, scope_plain_name(reader->queue));
         buf_printf(body, ",\"counts\":%.*s}", SLICE_WHOLE(reader->counts));
     }
-    if (has_any)
+    if (readers != NULL)
         buf_putc(body, ']');
 }
 

@@ -37,23 +37,31 @@ enum { SUBSCRIPTION_ANSWER, SUBSCRIPTION_ROWS, SUBSCRIPTION_IS_PLACED };
 /* The target is an offset, or with NO_OFFSET a time, or with an empty time the end. An empty
  * partition is every partition. The offset also counts in a partition that appears meanwhile. */
 #define SEEK_OFFSET_SQL                                                                            \
-    " from queen.queue_filter_check_v1($2, $1) as checked,"                                        \
-    " coalesce(queen.group_seek_offset_v1(checked, $3, nullif($6, -1)), nullif($6, -1))"           \
+    " from queen.queue_serving_v1($2, $1) as serving,"                                             \
+    " coalesce(queen.group_seek_offset_v1($2, $3, nullif($6, -1)), nullif($6, -1))"                \
     " as next_offset"
 enum { NO_OFFSET = -1 };
 
-PG_STATEMENT(seek_statement, "group_seek",
-             "select seek.*, queen.group_is_known_v1($1, $2), next_offset" SEEK_OFFSET_SQL
-             ", queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '' and $6 = -1, $4, $5,"
-             " next_offset) as seek",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT8);
-enum { SEEK_CURSORS, SEEK_SKIPPED, SEEK_REDELIVERED, SEEK_GROUP_WAS_KNOWN, SEEK_NEXT_OFFSET };
+PG_STATEMENT(
+    seek_statement, "group_seek",
+    "select seek.*, queen.group_is_known_v1($1, serving), next_offset, serving" SEEK_OFFSET_SQL
+    ", queen.group_seek_v2($1, $2, nullif($3, ''), $4 = '' and $6 = -1, $4, $5,"
+    " next_offset) as seek",
+    PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT8);
+enum {
+    SEEK_CURSORS,
+    SEEK_SKIPPED,
+    SEEK_REDELIVERED,
+    SEEK_GROUP_WAS_KNOWN,
+    SEEK_NEXT_OFFSET,
+    SEEK_SERVING
+};
 
 PG_STATEMENT(preview_statement, "group_seek_preview",
              "select queen.group_seek_preview_v1("
-             "queen.change_ids_check_v1($5, $1, $2, $3, null, true), $2, $3,"
+             "queen.change_ids_check_v1($5, $1, serving, $3, null, true), $2, $3,"
              " queen.time_parameter_v1('timestamp', $4), next_offset),"
-             " queen.group_is_known_v1($1, $2), next_offset" SEEK_OFFSET_SQL,
+             " queen.group_is_known_v1($1, serving), next_offset" SEEK_OFFSET_SQL,
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT8);
 enum { PREVIEW_ANSWER, PREVIEW_GROUP_IS_KNOWN, PREVIEW_NEXT_OFFSET };
 
@@ -66,7 +74,6 @@ enum {
     DELETE_SUBSCRIPTIONS,
     DELETE_SKIPPED,
     DELETE_REDELIVERED,
-    DELETE_IS_UNFINISHED,
     DELETE_KEEPS_LABELS
 };
 
@@ -208,15 +215,17 @@ static int seek_render(struct admin_call *call, const PGresult *r, struct buf *b
     struct slice partition = call->text[PARTITION], timestamp = call->text[TIMESTAMP];
     bool to_offset = call->number[OFFSET] != NO_OFFSET;
     int64_t cursors = pg_get_int8(r, 0, SEEK_CURSORS);
-    bool filtered = scope_is_hidden_name(call->text[QUEUE]); /* it may have no match yet */
-    if (cursors == 0 && (!filtered || partition.n > 0))
+    struct slice serving = pg_get_bytes(r, 0, SEEK_SERVING);
+    bool filtered = !slice_equal(serving, call->text[QUEUE]);
+    if (cursors == 0)
         return seek_render_missing(call, body);
     audit_done(call->audit, cursors);
     if (!pg_get_bool(r, 0, SEEK_GROUP_WAS_KNOWN))
         seek_warn_new_group(call, "created");
     seek_warn_reader(call, pg_get_int8(r, 0, SEEK_REDELIVERED));
-    wake_send(call->w, table_hash(call->text[QUEUE], none),
-              partition.n > 0 ? table_hash(partition, none) : 0,
+    if (filtered)
+        wake_readers(call->w);
+    wake_send(call->w, table_hash(serving, none), partition.n > 0 ? table_hash(partition, none) : 0,
               table_hash(call->text[GROUP], none));
     BUF_PUT_LITERAL(body, "{\"success\":true,");
     seek_write_names(call, body);
@@ -375,7 +384,7 @@ static void seek_start(struct worker *w, struct request *r, struct slice group, 
         return;
     if (!dry_run)
         seek_audit(&report->call, target);
-    filter_wait_start_call(&report->call, &report->call.text[QUEUE], report->call.text[GROUP]);
+    filter_wait_start_call(&report->call, report->call.text[QUEUE], report->call.text[GROUP]);
 }
 
 void group_handle_seek_queue(const struct route_call *c)
@@ -391,10 +400,6 @@ void group_handle_seek_partition(const struct route_call *c)
 static int delete_render(struct admin_call *call, const PGresult *r, struct buf *body)
 {
     const struct slice none = {0};
-    if (pg_get_bool(r, 0, DELETE_IS_UNFINISHED)) {
-        admin_call_step(call);
-        return 0;
-    }
     audit_number(call->audit, "subscriptions", pg_get_int8(r, 0, DELETE_SUBSCRIPTIONS));
     audit_done(call->audit, pg_get_int8(r, 0, DELETE_CURSORS));
     if (pg_get_bool(r, 0, DELETE_KEEPS_LABELS))

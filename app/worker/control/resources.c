@@ -21,15 +21,16 @@ PG_STATEMENT(queue_statement, "queue_get", "select queen.queue_get_v1($1, $2, $3
              PG_INT4, PG_INT4);
 
 PG_STATEMENT(depth_statement, "queue_depth",
-             "select queen.queue_depth_v1(queen.queue_filter_check_v1($1, $2), $2, $3, $4)",
-             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+             "select queen.queue_depth_v1(queen.queue_serving_v1($1, $2), $2, $3, $4)", PG_TEXT,
+             PG_TEXT, PG_INT4, PG_INT4);
 
-PG_STATEMENT(
-    releasing_statement, "queue_depth_releasing",
-    "select queen.json_extend_v1(queen.queue_depth_v1($1, $2, $3, $4)::json, json_build_object("
-    "'releasing', queen.job_flows_releasing_v1($1, coalesce(nullif($2, ''), "
-    "'__QUEUE_MODE__'))))::text",
-    PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+PG_STATEMENT(releasing_statement, "queue_depth_releasing",
+             "select queen.json_extend_v1(queen.queue_depth_v1(queen.queue_serving_v1($1, $2), $2, "
+             "$3, $4)::json,"
+             " json_build_object("
+             "'releasing', queen.job_flows_releasing_v1($1, coalesce(nullif($2, ''), "
+             "'__QUEUE_MODE__'))))::text",
+             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(overview_statement, "overview", "select queen.overview_v1()");
 
@@ -88,7 +89,7 @@ void resources_handle_depth(const struct route_call *c)
         !report_page(report, REPORT_ROWS, REPORT_ROWS, 0))
         return;
     if (names[1].n > 0)
-        filter_wait_start_call(&report->call, &names[0], names[1]);
+        filter_wait_start_call(&report->call, names[0], names[1]);
     else
         report_start(report);
 }

@@ -249,11 +249,6 @@ struct slice scope_plain_name(struct slice stored)
     return (struct slice){stored.p + STORED_PREFIX, stored.n - STORED_PREFIX - STORED_PADDING};
 }
 
-bool scope_is_hidden_name(struct slice stored)
-{
-    return stored.n > NAME_MAX_BYTES && stored.p[UUID_TEXT_SIZE] == '#';
-}
-
 struct uuid scope_registry_key(struct slice text, const struct uuid *partition_id)
 {
     struct uuid key = *partition_id;

@@ -85,9 +85,6 @@ void scope_use_arena(struct scope *scope, struct arena *arena);
 /* A stored name as its tenant knows it. */
 struct slice scope_plain_name(struct slice stored);
 
-/* Whether it is the stored name of a filtered group's hidden queue (name_filter_v1). */
-bool scope_is_hidden_name(struct slice stored);
-
 /* A partition's key in the ack registry. It differs between scopes (text is from scope_text()), so
  * an ack finds only batches that were delivered within its own scope. */
 struct uuid scope_registry_key(struct slice text, const struct uuid *partition_id);

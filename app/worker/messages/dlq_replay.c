@@ -23,11 +23,13 @@
 #define REPLAY_ID_PREFIX "dlq:"
 enum { REPLAY_ID_SIZE = sizeof REPLAY_ID_PREFIX - 1 + UUID_TEXT_SIZE };
 
-PG_STATEMENT(read_statement, "dlq_read",
-             "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group,"
-             " queen.dlq_keeps_id_v1(l.id), " DLQ_EXPIRED_SQL ", queen.name_source_v1(l.queue)"
-             " from queen.dlq_read_v2($1, $2, $3) as l" DLQ_TARGET_SQL("$4"),
-             PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
+PG_STATEMENT(
+    read_statement, "dlq_read",
+    "select " DLQ_LETTER_SQL ", l.queue, l.partition, consumer_group,"
+    " queen.dlq_keeps_id_v1(l.id), " DLQ_EXPIRED_SQL
+    ", queen.queue_serving_v1(l.queue, consumer_group)"
+    " from queen.dlq_read_v2($1, queen.partition_shown_v1($2), $3) as l" DLQ_TARGET_SQL("$4"),
+    PG_UUID, PG_UUID, PG_BYTEA, PG_BOOL);
 
 PG_STATEMENT(move_statement, "dlq_move",
              "select result, off, letter_id, message_id,"
@@ -42,7 +44,7 @@ enum {
     READ_GROUP,
     READ_KEEPS_ID,
     READ_EXPIRED,
-    READ_SOURCE
+    READ_SERVING
 };
 enum { MOVE_RESULT, MOVE_OFFSET, MOVE_LETTER_ID, MOVE_MESSAGE_ID, MOVE_OTHER_GROUPS, MOVE_WARNING };
 
@@ -59,6 +61,7 @@ struct replay {
     struct slice group, original_id;
     bool has_original_id;
     struct store_message copy; /* the new message */
+    uint64_t woken;            /* the hash of the queue whose polls can get it */
     struct uuid request_id;
     bool moving; /* the move was sent: from then on its outcome counts */
 };
@@ -186,8 +189,7 @@ static int move_render(struct admin_call *admin, const PGresult *r, struct buf *
         replay->copy.id = pg_get_uuid(r, 0, MOVE_MESSAGE_ID);
     } else if (moved) {
         WORKER_COUNT(admin->w, push_messages, 1);
-        wake_send(admin->w, table_hash(replay->queue, (struct slice){0}),
-                  table_hash(replay->partition, (struct slice){0}), 0);
+        wake_send(admin->w, replay->woken, table_hash(replay->partition, (struct slice){0}), 0);
     }
     if (moved && !replay->only_failed_group && !pg_is_null(r, 0, MOVE_WARNING))
         request_warn(admin->r, "%.*s", SLICE_ARGS(pg_get_bytes(r, 0, MOVE_WARNING)));
@@ -284,7 +286,7 @@ static void replay_audit(struct replay *replay, const PGresult *r)
 /* A job's receipt applies only under its id and in its place, which another queue cannot offer. */
 static void replay_keep_receipt(struct replay *replay, const PGresult *r)
 {
-    if (replay->queue.n > 0 && !slice_equal(replay->queue, pg_get_bytes(r, 0, READ_SOURCE)))
+    if (replay->queue.n > 0 && !slice_equal(replay->queue, pg_get_bytes(r, 0, READ_QUEUE)))
         return;
     struct slice own_partition = partition_label(pg_get_bytes(r, 0, READ_PARTITION));
     if (replay->partition.n > 0 && !slice_equal(replay->partition, own_partition))
@@ -308,9 +310,11 @@ static int read_render(struct admin_call *admin, const PGresult *r, struct buf *
     if (pg_get_bool(r, 0, READ_KEEPS_ID))
         replay_keep_receipt(replay, r);
     bool redirected = replay->queue.n > 0 || replay->partition.n > 0;
-    if (replay->queue.n == 0) /* the queues differ for the dead letter of a filtered group */
-        replay->queue = arena_copy(
-            arena, pg_get_bytes(r, 0, replay->only_failed_group ? READ_QUEUE : READ_SOURCE));
+    if (replay->queue.n == 0)
+        replay->queue = arena_copy(arena, pg_get_bytes(r, 0, READ_QUEUE));
+    replay->woken =
+        table_hash(replay->only_failed_group ? pg_get_bytes(r, 0, READ_SERVING) : replay->queue,
+                   (struct slice){0});
     if (replay->partition.n == 0)
         replay->partition = arena_copy(arena, pg_get_bytes(r, 0, READ_PARTITION));
     replay->group = arena_copy(arena, pg_get_bytes(r, 0, READ_GROUP));

@@ -28,33 +28,36 @@ enum {
     SCAN_STEP = 32,       /* of them at once: other requests run in between */
 };
 
+#define SHOWN_ID "queen.partition_shown_v1($1)"
+
 PG_STATEMENT(
     detail_statement, "message_detail",
     "select partition, queue, namespace, task, priority, scan_below, \"offset\", base_offset,"
     " created_at, blob, status, consumed_by, total_groups, lease_expires_at, queue_mode,"
     " error, retry_count, config, consumer_groups, last_errors, facts, is_letter,"
-    " letter_message_id from queen.message_detail_v1($1, $2, $3, $4)",
+    " letter_message_id from queen.message_detail_v1(" SHOWN_ID ", $2, $3, $4)",
     PG_UUID, PG_BYTEA, PG_INT8, PG_BYTEA);
 
 PG_STATEMENT(heads_statement, "message_heads",
-             "select base_offset, blob, first from queen.message_heads_v1($1, $2, $3, $4)", PG_UUID,
-             PG_TEXT, PG_INT8, PG_INT4);
+             "select base_offset, blob, first from queen.message_heads_v1(" SHOWN_ID
+             ", $2, $3, $4)",
+             PG_UUID, PG_TEXT, PG_INT8, PG_INT4);
 
 PG_STATEMENT(scan_statement, "message_scan",
-             "select base_offset, blob from queen.message_scan_v1($1, $2, $3)", PG_UUID, PG_INT8,
-             PG_INT4);
+             "select base_offset, blob from queen.message_scan_v1(" SHOWN_ID ", $2, $3)", PG_UUID,
+             PG_INT8, PG_INT4);
 
 PG_STATEMENT(delete_statement, "message_delete",
              "select deleted, coalesce(q.name, ''), coalesce(queen.partition_label_v1(p.name), '')"
-             " from queen.message_delete_v1($1, $2) as deleted"
-             " left join queen.log_catalog p on p.id = queen.job_partition_v1($1)"
+             " from queen.message_delete_v1(" SHOWN_ID ", $2) as deleted"
+             " left join queen.log_catalog p on p.id = queen.job_partition_v1(" SHOWN_ID ")"
              " left join queen.queues q on q.id = p.queue_id",
              PG_UUID, PG_BYTEA);
 enum { DELETE_COUNT, DELETE_QUEUE, DELETE_PARTITION };
 
 PG_STATEMENT(dead_letter_statement, "message_dead_letter",
              "select refusal, redelivered, reason"
-             " from queen.message_dead_letter_v3($8, $1, $3, $4, $5, $6,"
+             " from queen.message_dead_letter_v3($8, " SHOWN_ID ", $3, $4, $5, $6,"
              " timestamptz 'epoch' + $9 * interval '1 microsecond', $7, $2, $10, $11)",
              DEAD_LETTER_TYPES, PG_UUID, PG_INT8, PG_BOOL, PG_TEXT);
 enum { FILING_REFUSAL, FILING_REDELIVERED, FILING_REASON };

@@ -16,13 +16,13 @@ enum {
 };
 
 PG_STATEMENT(add_statement, "trace_add",
-             "select queen.trace_add_v1($1, $2, $3, $4, $5, $6, $7, $8)"
+             "select queen.trace_add_v1($1, queen.partition_shown_v1($2), $3, $4, $5, $6, $7, $8)"
              " where queen.scope_v1() is null or queen.scope_owns_v1($2)",
              PG_UUID, PG_UUID, PG_BYTEA, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT_ARRAY);
 
 PG_STATEMENT(message_statement, "traces_of_message",
              "select id, event_type, data, consumer_group, worker_id, created_at, names"
-             " from queen.traces_of_message_v1($1, $2, $3, $4)",
+             " from queen.traces_of_message_v1(queen.partition_shown_v1($1), $2, $3, $4)",
              PG_UUID, PG_BYTEA, PG_INT4, PG_INT4);
 
 PG_STATEMENT(by_name_statement, "traces_by_name",

@@ -24,14 +24,15 @@ struct pop_entry {
     bool default_batch;    /* autopilot is on and the client set no batch, so SQL may shorten it */
     bool chose_partitions; /* autopilot is on, but a batch of one can only take one partition */
     bool lacks_partitions; /* the client set a batch, but left partitions at its default of one */
-    bool one_in_order;     /* as in struct pop_queue_params */
+    bool one_in_order, batch_retries;      /* as in struct pop_queue_params */
+    int32_t asked_batch, asked_partitions; /* the same, but 0 = left out */
 };
 
 /* What the client asked for. It never changes. It is a copy of struct pop_params, because a call
  * can outlive its client. Its slices point behind `entries`. */
 struct pop_request {
     enum pop_kind kind;
-    bool wait, auto_ack, of_ack, must_exist, of_sqs;
+    bool wait, auto_ack, of_ack, must_exist, of_sqs, has_looked;
     bool single;       /* it names exactly one queue */
     bool uses_board;   /* the ready board may name its partitions; otherwise SQL searches */
     bool trusts_board; /* an empty ready board is enough to answer that there is no message */
@@ -168,7 +169,7 @@ enum pop_claim_status {
     CLAIM_UNDECIDED, /* the statement could not serve this call, which goes on with next_step */
     CLAIM_RESOLVED,  /* the statement has found the queues of its labels */
     CLAIM_NO_QUEUE,  /* the queue is missing, and the request has must_exist */
-    CLAIM_FILTERED,  /* one of its groups is filtered */
+    CLAIM_MOVED,     /* another queue serves one of its groups */
     CLAIM_DENIED,    /* it is its group's first pop, and may not choose what it asks for */
     CLAIM_FAILED,    /* PostgreSQL refused the statement, or did not answer */
 };

@@ -41,6 +41,7 @@ struct pop_params {
     bool frames;     /* the client reads the binary answer: request/pop_frames.h */
     bool must_exist; /* a missing queue is not created; not for POP_OF_LABELS */
     bool of_sqs;     /* an SQS receive, whose lease ids are UUIDv8 (lease_is_of_sqs_v1) */
+    bool has_looked; /* for filtered groups, and waited for the keeper: request/pop_filter.h */
     enum pop_flag conflation;
     struct slice mode, from;  /* as log_group_register_v1 reads them; mode is static text */
     bool has_where;           /* only for one queue or partition: request/pop_filter.h */
@@ -75,16 +76,19 @@ enum pop_outcome {
     POP_UNAVAILABLE,   /* the database did not answer; a pop that waits is POP_EMPTY instead */
     POP_OVERLOADED,    /* no memory for the call, or none in time for a large answer */
     POP_NO_QUEUE,      /* must_exist applies */
-    POP_FILTERED,      /* a group is filtered, and nothing was claimed: request/pop_filter.h */
+    POP_MOVED,         /* another queue serves a group: request/pop_filter.h */
     POP_DENIED,        /* it may not choose for the whole group: access/group_guard.h */
     POP_REFUSED,       /* its `where` cannot apply */
     POP_UNDECRYPTABLE, /* nothing was consumed */
 };
 
+struct pop_request;
+
 struct pop_result {
     enum pop_outcome outcome;
     const char *error;                       /* of the last two outcomes */
     const char *code;                        /* of POP_REFUSED; a literal */
+    const struct pop_request *request;       /* of POP_MOVED */
     bool filtered;                           /* the group has a condition */
     bool conflates;                          /* the group's stored policy */
     bool conflation_differs;                 /* the request asked for the other policy */

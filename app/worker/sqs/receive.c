@@ -214,7 +214,7 @@ static void receive_fail(struct receive *rv, const struct pop_result *result)
     case POP_OVERLOADED:
         admission_refuse(call->r);
         return;
-    case POP_FILTERED: /* the default group has no condition */
+    case POP_MOVED: /* the default group has no condition */
     case POP_DENIED:
     case POP_REFUSED:
     case POP_NO_QUEUE:

@@ -3,32 +3,40 @@
 
 #include "base/named_timer.h"
 #include "fcgi/request_input.h"
-#include "pg/sqlstate.h"
 #include "shm/sources.h"
 #include "worker/admission/admission.h"
-#include "worker/core/queue_list.h"
 #include "worker/wait/wake.h"
 
 enum { FIRST_PAUSE_MS = 4, LOOK_MS = 5000 };
 
 PG_STATEMENT(look_statement, "filter_look",
-             "select opened.name, opened.is_new, lag.is_behind, lag.is_stocked, upto"
-             " from queen.filter_open_v1($1, $2, $3, $4, $5, $6) as opened,"
-             " coalesce(timestamptz 'epoch' + nullif($7, 0) * interval '1 microsecond',"
+             "select look.*, upto"
+             " from coalesce(timestamptz 'epoch' + nullif($10, 0) * interval '1 microsecond',"
              " statement_timestamp()) as upto,"
-             " queen.filter_lag_v1(case when $8 then opened.name end, upto, nullif($9, 0),"
-             " nullif($10, '')) as lag",
-             PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_BOOL, PG_INT8, PG_BOOL, PG_INT4,
-             PG_TEXT);
-enum { LOOK_NAME, LOOK_IS_NEW, LOOK_IS_BEHIND, LOOK_IS_STOCKED, LOOK_UPTO };
+             " queen.filter_look_v1($1, $2, $3, $4, $5, $6, $7, $8, $9,"
+             " case when $11 then upto end, nullif($12, '')) as look",
+             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT4_ARRAY, PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT,
+             PG_TEXT, PG_BOOL, PG_INT8, PG_BOOL, PG_TEXT);
+enum {
+    LOOK_ENTRY,
+    LOOK_SOURCE,
+    LOOK_NAME,
+    LOOK_IS_NEW,
+    LOOK_IS_BEHIND,
+    LOOK_IS_STOCKED,
+    LOOK_UPTO
+};
 
 static void look_build(struct pg_job *job, struct pg_params *params)
 {
     static const struct filter_start none;
     const struct filter_wait *wait = TABLE_OWNER(job, struct filter_wait, look.job);
     const struct filter_start *start = wait->start != NULL ? wait->start : &none;
-    pg_param_text(params, wait->queue);
-    pg_param_text(params, wait->group);
+    PG_ARRAY(params, PG_TEXT, wait->count, wait->entries[i].queue);
+    PG_ARRAY(params, PG_TEXT, wait->count, wait->entries[i].group);
+    PG_ARRAY(params, PG_INT4, wait->count, wait->entries[i].want);
+    pg_param_text(params, wait->namespace);
+    pg_param_text(params, wait->task);
     if (wait->start != NULL)
         pg_param_text(params, start->condition);
     else
@@ -38,22 +46,25 @@ static void look_build(struct pg_job *job, struct pg_params *params)
     pg_param_bool(params, start->conflates);
     pg_param_int8(params, wait->upto_us);
     pg_param_bool(params, !wait->only_finds);
-    pg_param_int4(params, wait->want);
     pg_param_text(params, wait->partition);
 }
 
-/* From now on, a push to the source wakes this host's keeper. */
-static void wait_note_filter(struct filter_wait *wait, const PGresult *r)
+/* From now on, a push to the row's source wakes this host's keeper. */
+static void wait_note_filter(struct filter_wait *wait, const PGresult *r, int row)
 {
-    bool was_unknown = sources_add(wait->w->shm, table_hash(wait->queue, (struct slice){0}));
-    if (was_unknown || wait->is_behind || pg_get_bool(r, 0, LOOK_IS_NEW))
+    struct filter_entry *entry = &wait->entries[pg_get_int4(r, row, LOOK_ENTRY) - 1];
+    uint64_t source = table_hash(pg_get_bytes(r, row, LOOK_SOURCE), (struct slice){0});
+    bool is_behind = pg_get_bool(r, row, LOOK_IS_BEHIND), is_new = pg_get_bool(r, row, LOOK_IS_NEW);
+    if (sources_add(wait->w->shm, source) || is_behind || is_new)
         wake_readers(wait->w);
-    if (pg_get_bool(r, 0, LOOK_IS_NEW))
+    if (is_new)
         wake_lists(wait->w);
-    if (wait->hidden.n == 0)
-        wait->hidden = arena_copy(request_arena(wait->r), pg_get_bytes(r, 0, LOOK_NAME));
-    if (wait->is_behind && wait->upto_us == 0) {
-        wait->upto_us = pg_get_time_us(r, 0, LOOK_UPTO);
+    entry->is_filtered = entry->queue.n > 0;
+    if (entry->is_filtered && entry->hidden.n == 0)
+        entry->hidden = arena_copy(request_arena(wait->r), pg_get_bytes(r, row, LOOK_NAME));
+    wait->is_behind |= is_behind;
+    if (is_behind && wait->upto_us == 0) {
+        wait->upto_us = pg_get_time_us(r, row, LOOK_UPTO);
         wait->began_ms = loop_now_ms(wait->w->loop);
         wait->until_ms = wait->began_ms + named_timer_ms("filter-patience", FILTER_PATIENCE_MS);
     }
@@ -67,12 +78,16 @@ static void look_done(struct pg_job *job, const struct pg_outcome *outcome)
         return;
     }
     const PGresult *r = outcome->result;
-    wait->is_behind = pg_get_bool(r, 0, LOOK_IS_BEHIND);
-    if (pg_is_null(r, 0, LOOK_NAME))
-        wait->hidden = (struct slice){0};
-    else
-        wait_note_filter(wait, r);
-    if (pg_get_bool(r, 0, LOOK_IS_STOCKED) || !filter_wait_resume(wait))
+    bool lacks_messages = false;
+    wait->is_behind = false;
+    for (size_t i = 0; i < wait->count; i++)
+        wait->entries[i].is_filtered = false;
+    for (int row = 0; row < PQntuples(r); row++) {
+        wait_note_filter(wait, r, row);
+        lacks_messages |=
+            pg_get_bool(r, row, LOOK_IS_BEHIND) && !pg_get_bool(r, row, LOOK_IS_STOCKED);
+    }
+    if (!lacks_messages || !filter_wait_resume(wait))
         wait->done(wait, NULL);
 }
 
@@ -107,8 +122,8 @@ bool filter_wait_resume(struct filter_wait *wait)
 
 struct held_call {
     struct filter_wait wait;
+    struct filter_entry entry;
     struct admin_call *call;
-    struct slice *queue;
 };
 
 static void held_call_go(struct filter_wait *wait, const struct pg_outcome *failure)
@@ -119,37 +134,22 @@ static void held_call_go(struct filter_wait *wait, const struct pg_outcome *fail
         admin_call_fail(held->call, failure);
         return;
     }
-    if (wait->hidden.n > 0)
-        *held->queue = wait->hidden;
     if (wait->is_behind)
-        request_warn(wait->r, "the group's condition has yet to judge some messages, so their "
-                              "matches were left out; repeat the call");
+        request_warn(wait->r, "the group's condition has yet to judge some messages, so the counts "
+                              "are not exact");
     admin_call_start(held->call);
 }
 
-static void held_call_failed(struct admin_call *call, const struct pg_outcome *outcome)
-{
-    struct held_call *held = call->fail_state;
-    call->fail = NULL;
-    if (outcome->status == PG_REFUSED &&
-        strcmp(outcome->sqlstate, SQLSTATE_POP_GROUP_FILTERED) == 0)
-        filter_wait_run(&held->wait, &call->pg);
-    else
-        admin_call_fail(call, outcome);
-}
-
-void filter_wait_start_call(struct admin_call *call, struct slice *queue, struct slice group)
+void filter_wait_start_call(struct admin_call *call, struct slice queue, struct slice group)
 {
     struct held_call *held = arena_alloc(request_arena(call->r), sizeof *held);
-    *held = (struct held_call){
-        .wait = {.w = call->w, .r = call->r, .queue = *queue, .group = group, .done = held_call_go},
-        .call = call,
-        .queue = queue};
-    if (!queue_list_has_group(call->w->filtered_groups, *queue, group)) {
-        call->fail = held_call_failed;
-        call->fail_state = held;
-        admin_call_start(call);
-    } else if (request_input_accept(call->r)) {
+    *held = (struct held_call){.wait = {.w = call->w,
+                                        .r = call->r,
+                                        .entries = &held->entry,
+                                        .count = 1,
+                                        .done = held_call_go},
+                               .entry = {.queue = queue, .group = group},
+                               .call = call};
+    if (request_input_accept(call->r))
         filter_wait_run(&held->wait, &call->pg);
-    }
 }

@@ -1,6 +1,6 @@
-/* Finds the hidden queue of a filtered group, and holds a call back until the keeper has judged the
- * messages that were pushed before it. The call has no database connection between its looks.
- * sql/functions/readers/README.md has the rules. */
+/* Finds the hidden queues of a call's filtered groups, and holds the call back until the keeper has
+ * judged the messages that were pushed before it. The call has no database connection between its
+ * looks. sql/functions/readers/README.md has the rules. */
 #ifndef WORKER_FILTER_WAIT_H
 #define WORKER_FILTER_WAIT_H
 
@@ -15,20 +15,29 @@ struct filter_start {
     bool conflates;
 };
 
+/* A queue and a group that a call names. */
+struct filter_entry {
+    struct slice queue, group; /* the queue is a stored name, or empty in a pop by labels */
+    int32_t want;              /* the wait ends once so many messages are ready; 0 = never */
+
+    bool is_filtered;    /* at the last look */
+    struct slice hidden; /* with is_filtered: the stored name of the hidden queue */
+};
+
 /* Lives as long as the request. The owner zeroes it and sets the first part. */
 struct filter_wait {
     struct worker *w;
     struct request *r;
-    struct slice queue, group;        /* the source's stored name, and the group */
+    struct filter_entry *entries;
+    size_t count;
+    struct slice namespace, task;     /* of a pop by labels */
     const struct filter_start *start; /* NULL: no condition is compared, and no group is created */
-    int32_t want;                     /* the wait ends once so many messages are ready; 0 = never */
-    struct slice partition;           /* in which they count; empty = any */
+    struct slice partition;           /* in which the wanted messages count; empty = any */
     bool only_finds;                  /* there is no wait */
     /* failure is NULL unless a statement has failed. */
     void (*done)(struct filter_wait *wait, const struct pg_outcome *failure);
 
-    struct slice hidden; /* the stored name; empty = the group is not filtered */
-    bool is_behind;      /* the keeper has yet to judge some of those messages */
+    bool is_behind; /* the keeper has yet to judge some of those messages */
 
     /* Private. */
     struct pg_call look;
@@ -45,8 +54,7 @@ void filter_wait_run(struct filter_wait *wait, struct pg_call *owner);
  * keeper has caught up or the time is over. */
 [[nodiscard]] bool filter_wait_resume(struct filter_wait *wait);
 
-/* Starts a call about one group. For a filtered one it first waits, and *queue becomes the hidden
- * queue. The statement must call queue_filter_check_v1, because the worker's list may be old. */
-void filter_wait_start_call(struct admin_call *call, struct slice *queue, struct slice group);
+/* Starts a call that counts a group's messages. For a filtered group it first waits. */
+void filter_wait_start_call(struct admin_call *call, struct slice queue, struct slice group);
 
 #endif

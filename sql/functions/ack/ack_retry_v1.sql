@@ -17,7 +17,7 @@ language plpgsql
 as $$
 declare
     c_offset constant bigint := queen.job_retry_acked_v1(p_cursor, p_worker, p_hashes);
-    c_others constant bigint[] := array_replace(queen.ack_given_v1(p_errors), c_offset, null);
+    v_others bigint[] := queen.ack_given_v1(p_errors);
     v_fit record;
     v_names bytea[];
     v_notes jsonb := '{}';
@@ -25,9 +25,15 @@ begin
     if c_offset is null then
         return null;
     end if;
-    if c_offset >= 0 and array_remove(c_others, null) <> '{}' then
+    if v_others is not null then
+        v_others := array_replace(
+            v_others, (queen.message_shown_v1(p_cursor.partition_id, c_offset))."offset", null);
+    end if;
+    if c_offset <> -1 and array_remove(v_others, null) <> '{}' then
         v_fit := queen.ack_fit_v1(
-            p_cursor.partition_id, p_hashes, c_others, null, p_cursor.committed + 1);
+            p_cursor.partition_id, p_hashes,
+            queen.ack_offsets_stored_v1(p_cursor.partition_id, v_others), null,
+            p_cursor.committed + 1);
         if v_fit.gap is not null and p_restores then
             return jsonb_build_object('ok', false, 'gaps', jsonb_build_array(v_fit.gap));
         end if;

@@ -50,6 +50,7 @@ declare
     -- the end of the last delivery
     c_end constant bigint := coalesce(p_high, p_cursor.batch_end, p_cursor.released_end, p_low - 1);
     c_keys constant bytea[] := queen.ack_keys_v1(p_hashes, p_given);
+    c_stored constant bigint[] := queen.ack_offsets_stored_v1(c_id, p_given);
     v_purged bigint; -- txns_start
     v_reach bigint;
     v_newest bytea; -- hash of a conflated batch's message
@@ -98,11 +99,14 @@ begin
 
     -- 2a. Obey the offsets that fit. No look-up by id finds such an item under its name.
     names := p_hashes;
-    if p_given = v_offsets then
-        v_fitting := p_given;
-        names := c_keys;
-    elsif p_given is not null then
-        v_fit := queen.ack_fit_v1(c_id, p_hashes, p_given, v_offsets, p_low);
+    if c_stored = v_offsets then
+        v_fitting := c_stored;
+        names := case c_stored
+            when p_given then c_keys
+            else queen.ack_keys_v1(p_hashes, c_stored)
+        end;
+    elsif c_stored is not null then
+        v_fit := queen.ack_fit_v1(c_id, p_hashes, c_stored, v_offsets, p_low);
         gap := coalesce(gap, v_fit.gap);
         if v_fit.misplaced then
             lists := lists || '{"misplaced":true}';

@@ -19,6 +19,8 @@ returns text
 language plpgsql stable
 as $$
 declare
+    -- A filtered group's lease has the id of its copies, and reports show that of the source.
+    c_names constant text[] := array[p_partition_id, queen.partition_shown_v1(p_partition_id)];
     v_cursor queen.log_consumers;
     v_group_id bigint;
     v_field text;
@@ -35,7 +37,8 @@ begin
             p_group);
         with leased as materialized (
             select job_row.worker_id collate "default" as worker_id,
-                   job_row."offset", job_row.hash,
+                   (queen.message_shown_v1(p_partition_id, job_row."offset"))."offset",
+                   job_row.hash,
                    queen.change_ids_name_v1(p_ids, job_row) as named
             from (
                 select *
@@ -59,7 +62,7 @@ begin
              queen.job_id_read_v1(given.value) as job (id)
         where case given.kind
                   when 'partitionId'
-                      then lower(given.value) = p_partition_id::text
+                      then lower(given.value) = any (c_names)
                       or (queen.job_partition_v1(job.id) = p_partition_id
                           and (queen.job_offset_v1(job.id) = p_offset) is not false
                           and (queen.job_offset_v1(job.id) in (select leased."offset" from leased)
@@ -111,14 +114,17 @@ begin
               when given.kind = 'partitionId'
                   then coalesce(
                       queen.job_partition_v1(queen.job_id_read_v1(given.value))::text,
-                      lower(given.value)) = p_partition_id::text
+                      lower(given.value)) = any (c_names)
               when given.kind = 'leaseId'
                   then v_cursor.partition_id is not null
                   and lower(given.value) = coalesce(
                       v_cursor.worker_id, case when not p_fences then lower(given.value) end)
               when exists (select from ids other where other.kind = 'leaseId') then true
               when given.kind = 'offset'
-                  then given.value in (select messages.off::text from messages)
+                  then given.value in (
+                      select shown."offset"::text
+                      from messages, queen.message_shown_v1(p_partition_id, messages.off) as shown
+                  )
               else given.value in (select messages.hash from messages)
           end is not true
     limit 1;

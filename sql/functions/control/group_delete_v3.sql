@@ -10,7 +10,6 @@
 --             deleted
 --             skipped, redelivered  as group_delete_effect_v1, and in a large queue as
 --             why_removals_v1
---             is_unfinished  it has only moved some dead letters of a filtered group; call again
 -- Algorithm:  the group's row goes or gets a new id. That detaches it from its cursors, its work
 --             list and its totals.
 --             In a large queue only those of group_listed_v1 are deleted here, and the cleanup
@@ -20,10 +19,8 @@
 -- Tables:     queues (update), log_catalog (read), label_subscriptions, consumer_groups_metadata,
 --             log_walks (delete), log_groups (update, delete),
 --             log_work (insert), flow_skips (delete), those of flow_offsets_settle_v1,
---             flow_replays_delete_v1, log_cursors_drop_v1, log_cleanup_begin_v2 and
---             filter_letters_return_v1
+--             flow_replays_delete_v1, log_cursors_drop_v1 and log_cleanup_begin_v2
 -- Locks, in order: for a filtered group, that of readers_turn_v1 and its sources FOR NO KEY UPDATE;
---             then either those of filter_letters_return_v1 alone, or
 --             its label_subscriptions FOR UPDATE ascending by key; those of
 --             flow_jobs_lock_v1;
 --             the group's queues FOR NO KEY UPDATE and its log_groups FOR UPDATE, both ascending by
@@ -37,14 +34,12 @@ create or replace function queen.group_delete_v3(
     out cursors bigint,
     out subscriptions bigint,
     out skipped bigint,
-    out redelivered bigint,
-    out is_unfinished boolean
+    out redelivered bigint
 )
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
-    c_letters_step constant int := 1000;
     c_names constant text[] := array[p_queue, queen.name_filter_v1(p_queue, p_group)];
     c_hidden constant text[] := array(
         select queues.name
@@ -71,19 +66,6 @@ begin
     where queues.name = any (array(select queen.name_source_v1(unnest(c_hidden))))
     order by queues.id
     for no key update;
-    is_unfinished := exists (
-        select
-        from queen.queues hidden
-        cross join lateral (
-            select from queen.log_dlq where log_dlq.queue_id = hidden.id limit c_letters_step + 1
-        ) as letter
-        where hidden.name = any (c_hidden)
-        offset c_letters_step
-    );
-    if is_unfinished then
-        perform queen.filter_letters_return_v1(c_hidden, c_letters_step);
-        return;
-    end if;
 
     -- 1. With p_metadata and no queue, delete its subscriptions to labels.
     if p_queue is null and p_metadata then
@@ -235,7 +217,6 @@ begin
     end loop;
 
     -- 6. A filtered group's hidden queue goes with its subscription.
-    perform queen.filter_letters_return_v1(c_hidden, p_limit => null);
     update queen.queues
     set filtered_groups = nullif(array_remove(queues.filtered_groups, p_group), '{}')
     where queues.name = any (array(select queen.name_source_v1(unnest(c_hidden))));

@@ -40,7 +40,7 @@ as $$
             where (c.cursor).jobs_floor is not null
             offset 0
         ) as j on true
-        where q.name = p_queue
+        where q.name = p_queue and (p_group = any (q.filtered_groups)) is not true
     )
     select queen.json_extend_v1(
         json_build_object(
@@ -53,5 +53,9 @@ as $$
             'newCursors', count(*) filter (where m.is_new)),
         case when p_offset is not null then json_build_object('targetOffset', p_offset) end)::text
     from moves m
-    having count(*) > 0;
+    having count(*) > 0
+    union all
+    select queen.filter_seek_v1(
+        p_group, p_queue, nullif(p_partition, ''), p_moment, p_offset, '', p_dry_run => true)::text
+    where queen.queue_serving_v1(p_queue, p_group) <> p_queue;
 $$;

@@ -42,6 +42,8 @@ declare
         when not p_to_end then queen.time_parameter_v1('timestamp', p_timestamp)
     end;
     v_queue uuid;
+    v_filtered text[];
+    v_plan json;
     v_group queen.log_groups;
     v_ids uuid[];
     v_back uuid[];
@@ -49,11 +51,19 @@ declare
     v_now timestamptz;
 begin
     -- 1. Lock the queue, find the partitions, and subscribe the group if it is new.
-    select queues.id
-    into v_queue
+    select queues.id, queues.filtered_groups
+    into v_queue, v_filtered
     from queen.queues
     where queues.name = p_queue
     for key share;
+    if p_group = any (v_filtered) then
+        v_plan := queen.filter_seek_v1(
+            p_group, p_queue, p_partition, v_moment, p_offset, p_ids, p_dry_run => false);
+        select coalesce(plan.partitions, 0), plan.skipped, plan.redelivered
+        into cursors, skipped, redelivered
+        from json_to_record(v_plan) as plan (partitions bigint, skipped bigint, redelivered bigint);
+        return;
+    end if;
     select array_agg(partition.id order by partition.id)
     into v_ids
     from queen.log_partition_ids_v1(v_queue, p_partition) as partition;

@@ -4,7 +4,7 @@
 -- The ready board and the short statements serve only such claims, and leave the others to
 -- log_pop_multi_v1.
 -- So every option that claim_hold_v1 reads belongs here too. Never true before the group's first
--- pop, nor for the second cursor of a filtered group, which pop_queues_v1 refuses.
+-- pop.
 create or replace function queen.claim_is_undelayed_v1(
     p_queue queen.queues, p_subscription queen.consumer_groups_metadata
 )
@@ -17,6 +17,5 @@ as $$
     and not p_subscription.conflation
     and queen.claim_pause_v1(p_queue, p_subscription.consumer_group) is null
     and p_subscription.consumer_group <> all (p_queue.removed_groups)
-    and (p_subscription.consumer_group = any (p_queue.filtered_groups)) is not true
     and p_queue.cleared_before is null;
 $$;

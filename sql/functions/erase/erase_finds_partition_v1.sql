@@ -11,6 +11,5 @@ as $$
                from queen.queues, queen.partitions_named_v1(queues.id, p_partition)
                where queues.name = p_queue
            )
-        or queen.erase_dropped_ids_v1(queen.dropped_partition_digest_v1(p_queue, p_partition))
-            <> '{}';
+        or queen.erase_dropped_ids_v1(p_queue, p_partition) <> '{}';
 $$;

@@ -1,5 +1,4 @@
 -- erase_readers_v1: the queues that may hold copies of a partition, each after its sources.
--- The hidden queues of the erased ones come last.
 --
 -- Parameters: p_override  the call also erases in protected readers
 -- Returns:    name    the stored one; NULL if the token does not cover the queue
@@ -41,10 +40,5 @@ begin
             v_waiting := array_remove(v_waiting, v_reader);
         end loop;
     end loop;
-    return query
-    select hidden.name, null
-    from queen.queues source
-    join queen.queues hidden on hidden.filter_of = source.id
-    where source.name = any (v_erased);
 end
 $$;

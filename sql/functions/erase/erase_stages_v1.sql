@@ -10,7 +10,8 @@
 --                 follows the scope in that index, and `match` chooses among the rows.
 --             payload   the column that can be large; NULL = none
 --             A condition reads the row as `stored`, and has these parameters: $1 the queue's
---             stored name, $2 its id, $3 the partition's stored names, $4 its ids.
+--             stored name, $2 its id, $3 the partition's stored names, $4 its ids, with those
+--             of the filtered groups' copies.
 create or replace function queen.erase_stages_v1(p_dropped_ids uuid[])
 returns table (
     action text, kind text, relation text, scope text, walk_key text, match text, payload text
@@ -24,10 +25,13 @@ declare
         'select hashtextextended(%2$s::text || name, 0) from unnest($3) as name))'
         ' and (%1$s = %2$s and partition = any ($3)) is true';
     c_owned constant text := 'partition_id = any ($4)';
+    c_shown constant text := -- without the partitions of copies
+        'partition_id = any (array(select queen.partition_shown_v1(unnest($4))))';
     c_hashed constant text := 'partition_hash = queen.partition_hash_v1($3[1])';
     c_has_jobs constant text := '$3[1] = ''Default''';
     c_of_groups constant text :=
-        'group_id = any (array(select id from queen.log_groups where queue_id = $2))';
+        'group_id = any (array(select id from queen.log_groups'
+        ' where queue_id = any (queen.queue_with_filters_v1($1))))';
 begin
     -- 1. What would become a message, in the direction in which it moves.
     return query values
@@ -46,12 +50,12 @@ begin
         ('delete', 'deadLetters', 'log_dlq', c_owned, null, null, 'payload'),
         ('delete', 'jobHistory', 'job_attempts', c_has_jobs || ' and ' || c_of_groups, null, null,
          'payload'),
-        ('count', 'cursors', 'log_consumers', c_owned, null, null, null),
+        ('count', 'cursors', 'log_consumers', c_shown, null, null, null),
         ('count', 'streamState', 'stream_state',
          'query_id = any (array(select query_id from queen.stream_cycles where ' || c_owned
              || ')) and ' || c_owned,
          null, null, null),
-        ('count', 'dedupRecords', 'log_txns', c_owned, null, null, null),
+        ('count', 'dedupRecords', 'log_txns', c_shown, null, null, null),
         ('drop', 'messages', null, null, null, null, null);
 
     -- 3. What it has left. Nothing adds to that any more.

@@ -34,12 +34,16 @@ declare
     c_place constant int := c_state ->> 'stage';
     c_after constant text := c_state ->> 'after';
     c_queue_id constant uuid := (select queues.id from queen.queues where queues.name = p_queue);
-    c_digest constant bytea := queen.dropped_partition_digest_v1(p_queue, p_partition);
     c_names constant text[] := case p_partition
         when 'Default' then array[p_partition, queen.job_partition_name_v1()]
         else array[p_partition]
     end;
     c_live_ids constant uuid[] := array(select queen.partitions_named_v1(c_queue_id, p_partition));
+    c_ids constant uuid[] := c_live_ids || array(
+        select copies.id
+        from unnest(c_live_ids) as live (id),
+             queen.filter_partitions_v1(live.id) as copies
+    );
     v_dropped_ids uuid[] := (c_state ->> 'dropped')::uuid[]; -- NULL before the drop
     v_counts jsonb := c_state -> 'counts';
     v_stage record;
@@ -70,13 +74,13 @@ begin
         from queen.erase_rows_v1(
             case when p_dry_run then 'count' else v_stage.action end,
             v_stage, p_queue, c_queue_id, c_names,
-            coalesce(v_dropped_ids, c_live_ids || queen.erase_dropped_ids_v1(c_digest)),
+            coalesce(v_dropped_ids, c_ids || queen.erase_dropped_ids_v1(p_queue, p_partition)),
             c_after, p_step);
     elsif v_stage.action = 'drop' and p_dry_run then
         select sum(partition.last_offset + 1 - partition.log_start)
         into counted
         from unnest(c_live_ids) as live (id), queen.log_partition_v1(live.id) as partition;
-        v_dropped_ids := c_live_ids || queen.erase_dropped_ids_v1(c_digest);
+        v_dropped_ids := c_ids || queen.erase_dropped_ids_v1(p_queue, p_partition);
     elsif p_dry_run then
         null;
     elsif v_stage.action = 'clear' then
@@ -88,7 +92,7 @@ begin
     elsif v_stage.action = 'drop' then
         counted := queen.erase_drop_v1(c_queue_id, p_partition);
         if counted is not null then
-            v_dropped_ids := queen.erase_dropped_ids_v1(c_digest);
+            v_dropped_ids := queen.erase_dropped_ids_v1(p_queue, p_partition);
         elsif coalesce(c_after::int, 1) < c_most_tries then
             v_next := coalesce(c_after::int, 1) + 1;
         else

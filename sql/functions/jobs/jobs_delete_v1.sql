@@ -9,7 +9,7 @@
 create or replace function queen.jobs_delete_v1(
     p_group_id bigint,
     p_partition_id uuid,
-    p_from bigint default 0,
+    p_from bigint default -9223372036854775807,
     p_upto bigint default 9223372036854775807,
     p_copies boolean default true,
     p_cancelled boolean default true

@@ -41,11 +41,14 @@ begin
         v_total := v_total + cardinality(v_letters.offsets);
         if p_reason <> 'replayed' and not queen.job_partition_is_v1(v_letters.partition_id) then
             perform queen.given_up_add_v1(
-                v_letters.partition_id, v_letters.consumer_group, array_agg(letter.off))
-            from queen.log_group_v1(v_letters.queue_id, v_letters.consumer_group) as reader,
-                 unnest(v_letters.offsets, v_letters.times) as letter (off, failed_at)
+                served.partition_id, v_letters.consumer_group, array_agg(served."offset"))
+            from unnest(v_letters.offsets, v_letters.times) as letter (off, failed_at),
+                 queen.message_served_v1(
+                     v_letters.consumer_group, v_letters.partition_id, letter.off) as served,
+                 queen.log_catalog_v1(served.partition_id) as catalog,
+                 queen.log_group_v1(catalog.queue_id, v_letters.consumer_group) as reader
             where (reader.sought_at > letter.failed_at) is not true
-            having count(*) > 0;
+            group by served.partition_id;
         end if;
         select g.*
         into v_group

@@ -5,7 +5,8 @@
 --             p_id, p_created_at  NULL = a new id, and the time of the message's segment
 --             p_attempts  its deliveries; NULL = one more than p_retries
 -- Returns:    the dead letter's id
--- Algorithm:  it replaces a rewound dead letter of the same job.
+-- Algorithm:  it replaces a rewound dead letter of the same job. That of a filtered group is
+--             stored in the source, like any other.
 -- Tables:     log_dlq (insert, delete), log_failures (insert), log_segments (read)
 -- Locks:      that dead letter FOR UPDATE SKIP LOCKED
 create or replace function queen.dlq_insert_v1(
@@ -22,6 +23,8 @@ create or replace function queen.dlq_insert_v1(
 )
 language plpgsql
 as $$
+declare
+    c_shown constant record := queen.message_shown_v1(p_cursor.partition_id, p_off);
 begin
     p_id := coalesce(p_id, queen.uuid_v7_v1());
     p_created_at := coalesce(
@@ -46,8 +49,8 @@ begin
     insert into queen.log_dlq (
         id, partition_id, consumer_group, "offset", message_id, transaction_id, payload, error,
         retry_count, failed_at, created_at, attempts, lease_id)
-    values (p_id, p_cursor.partition_id, p_cursor.consumer_group, p_off, p_message_id, p_txn,
-            p_payload, p_error, p_retries, clock_timestamp(), p_created_at, p_attempts,
+    values (p_id, c_shown.partition_id, p_cursor.consumer_group, c_shown."offset", p_message_id,
+            p_txn, p_payload, p_error, p_retries, clock_timestamp(), p_created_at, p_attempts,
             case when queen.job_partition_is_v1(p_cursor.partition_id) then p_cursor.worker_id end);
     insert into queen.log_failures values (p_cursor.partition_id);
 end

@@ -4,7 +4,7 @@
 --             p_completed_upto, p_span_from, p_span_to, p_retrying  from log_progress_v1
 --             p_of_rows  from message_rows_v1
 -- Returns:    dead_letter, completed, processing, retrying or pending, and by its rows also cancelled
--- Tables:     log_dlq, those of filter_dead_offsets_v1 (read)
+-- Tables:     log_dlq (read)
 -- Locks:      none
 create or replace function queen.message_status_v1(p_partition_id uuid, p_offset bigint, p_completed_upto bigint,
                                                    p_span_from bigint[], p_span_to bigint[], p_of_rows text default null,
@@ -14,7 +14,6 @@ language sql stable
 as $$
     select case
         when exists (select 1 from queen.log_dlq d where d.partition_id = p_partition_id and d."offset" = p_offset)
-            or queen.filter_dead_offsets_v1(p_partition_id, p_offset, p_offset, 1) <> '{}'
             then 'dead_letter'
         when p_of_rows is not null then p_of_rows
         when p_offset = any (p_retrying) then 'retrying'

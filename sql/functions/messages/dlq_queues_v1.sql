@@ -17,7 +17,7 @@ as $$
         from queen.partitions_named_v1(q.id, p_partition) as k (id)
         where p_partition <> ''
     ) as p on true
-    where (coalesce(p_queue, '') = '' or q.id = any (queen.queue_with_filters_v1(p_queue)))
+    where (coalesce(p_queue, '') = '' or q.name = p_queue)
       and queen.scope_has_v1(q.name)
       and (coalesce(p_partition, '') = '' or p.id is not null);
 $$;

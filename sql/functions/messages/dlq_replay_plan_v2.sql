@@ -61,24 +61,22 @@ as $$
 #variable_conflict use_column
 declare
     c_step_bytes constant bigint := 4 << 20;
-    c_queues constant uuid[] := queen.queue_with_filters_v1(p_queue);
-    v_queue constant uuid := queen.dlq_replay_queue_v1(
-        p_queue, p_group, p_partition, p_from, p_to, p_reason, p_cause);
+    v_queue constant uuid := (
+        select queues.id
+        from queen.queues
+        where queues.name = p_queue and queen.scope_has_v1(queues.name)
+    );
     -- Dead letters lie in the future after the clock was set back.
     v_upto constant timestamptz := least(
         p_to,
         greatest(
             clock_timestamp(),
             (
-                select max(newest.failed_at)
-                from unnest(c_queues) as queue (id)
-                cross join lateral (
-                    select letter.failed_at
-                    from queen.log_dlq letter
-                    where letter.queue_id = any (array[queue.id])
-                    order by letter.queue_id, letter.failed_at desc
-                    limit 1
-                ) as newest
+                select letter.failed_at
+                from queen.log_dlq letter
+                where letter.queue_id = any (array[v_queue])
+                order by letter.queue_id, letter.failed_at desc
+                limit 1
             )));
     v_partitions constant uuid[] := array(
         select named.partition_id from queen.dlq_queues_v1(p_queue, p_partition) as named
@@ -89,7 +87,8 @@ declare
         select log_groups.consumer_group
         from queen.log_groups
         join queen.consumer_groups_metadata using (queue_id, consumer_group)
-        where log_groups.queue_id = v_queue and log_groups.cursors_from is not null
+        where log_groups.queue_id = any (queen.queue_with_filters_v1(p_queue))
+          and log_groups.cursors_from is not null
         union all
         select p_group where p_each and p_group <> ''
     );

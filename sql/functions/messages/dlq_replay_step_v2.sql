@@ -25,7 +25,7 @@ language plpgsql
 as $$
 declare
     c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
-    c_targets constant uuid[] := queen.dlq_replay_targets_v1(p_segments.partition_ids);
+    c_targets constant uuid[] := p_segments.partition_ids;
     c_partition_ids constant uuid[] := array(select distinct unnest(c_targets));
     v_held uuid[];
     v_segments int := cardinality(p_segments.counts);
@@ -70,7 +70,6 @@ begin
                 d.id, u.message_id)::queen.dlq_copies
         from unnest(p_message_ids) with ordinality as u (message_id, place)
         cross join lateral (select * from queen.log_dlq e where e.id = p_ids[u.place] limit 1) as d
-        where c_targets = p_segments.partition_ids
     );
     perform queen.dlq_delete_v1(p_ids, 'replayed');
     perform

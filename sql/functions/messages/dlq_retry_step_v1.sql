@@ -8,8 +8,8 @@
 -- Algorithm:  the replay of a job in a flow waits for its key first.
 --             A message that an ordered cursor will get anyway, as after a seek, needs no copy.
 -- Tables:     log_dlq (delete), those of dlq_retry_target_v1, dlq_hold_v1 and job_replays_open_v1
--- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, the cursors FOR UPDATE
---             ascending, the log_dlq rows ascending by id, log_jobs
+-- Locks, in order: those of dlq_flows_lock_v1 and dlq_cursors_lock_v1, the log_dlq rows ascending
+--             by id, log_jobs
 create or replace function queen.dlq_retry_step_v1(
     p_segments queen.segments,
     p_blobs bytea[],
@@ -23,20 +23,10 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_has_flow constant boolean := queen.dlq_flows_lock_v1(p_ids);
-    v_ids uuid[];
-    v_groups text[];
     v_letters bigint;
     v_replays queen.job_replay[];
 begin
-    select array_agg(d.partition_id), array_agg(d.consumer_group)
-    into v_ids, v_groups
-    from (
-        select distinct x.partition_id, x.consumer_group
-        from queen.log_dlq x
-        where x.id = any (p_ids)
-    ) as d;
-    perform queen.log_cursors_ensure_v1(v_ids, v_groups);
-    perform from queen.log_cursors_lock_v1(v_ids, v_groups);
+    perform queen.dlq_cursors_lock_v1(p_ids, '{}');
     perform
     from queen.log_dlq d
     where d.id = any (p_ids)
@@ -59,10 +49,13 @@ begin
     end if;
     v_replays := array(
         select distinct on (t.group_id, d.partition_id, d."offset") (
-            t.group_id, d.partition_id, d."offset", d.created_at, u.hash, u.blob)::queen.job_replay
+            t.group_id, place.partition_id, place."offset", d.created_at, u.hash, u.blob
+        )::queen.job_replay
         from unnest(p_ids, p_segments.hashes, p_blobs) as u (id, hash, blob)
         join queen.log_dlq d on d.id = u.id
         cross join lateral queen.dlq_retry_target_v1(u.id) as t
+        cross join lateral queen.dlq_replay_place_v1(
+            d.partition_id, d.consumer_group, d."offset") as place
         where queen.job_cursor_is_v1(d.partition_id, d.consumer_group)
           or not queen.dlq_group_will_get_v1(d.partition_id, d.consumer_group, d."offset")
         order by t.group_id, d.partition_id, d."offset", u.blob is null, d.failed_at desc

@@ -14,9 +14,12 @@ as $$
 declare
     v_letter record;
 begin
-    select d.queue_id, d.partition_id, d.consumer_group
+    select serving.id as queue_id, d.partition_id, d.consumer_group
     into v_letter
     from queen.log_dlq d
+    left join queen.queues shown on shown.id = d.queue_id
+    left join queen.queues serving
+        on serving.name = queen.queue_serving_v1(shown.name, d.consumer_group)
     where d.id = p_id;
     if not found then
         return;

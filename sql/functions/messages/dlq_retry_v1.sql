@@ -31,11 +31,10 @@ begin
     end if;
     perform queen.await_standby_v1();
     off := (
-        select j."offset"
-        from queen.queues q
-        join queen.log_groups g on g.queue_id = q.id
+        select (queen.message_shown_v1(j.partition_id, j."offset"))."offset"
+        from queen.log_groups g
         join queen.log_jobs j on j.group_id = g.id and j.copied_at is not null and j.hash = p_hash
-        where p_retry and q.name = p_queue
+        where p_retry and g.queue_id = any (queen.queue_with_filters_v1(p_queue))
         limit 1
     );
     result := case when off is null then 'gone' else result end;

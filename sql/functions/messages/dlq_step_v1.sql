@@ -8,8 +8,8 @@
 -- Returns:    false if one of the dead letters or partitions is gone; the caller then plans again
 -- Algorithm:  a step with both kinds first takes the locks of both, to keep the lock order.
 -- Tables:     those of dlq_retry_step_v1 and dlq_replay_step_v2
--- Locks, in order: those of dlq_flows_lock_v1 and log_cursors_ensure_v1, log_partitions, the
---             cursors, the log_dlq rows, and the remaining ones of those two functions
+-- Locks, in order: those of dlq_flows_lock_v1 and dlq_cursors_lock_v1, the log_dlq rows,
+--             and the remaining ones of those two functions
 create or replace function queen.dlq_step_v1(
     p_segments queen.segments,
     p_blobs bytea[],
@@ -27,23 +27,12 @@ as $$
 declare
     c_retried constant uuid[] := p_ids[:p_retries];
     c_rest constant int := p_retries + 1;
-    v_partition_ids uuid[];
-    v_groups text[];
     v_done boolean := true;
 begin
     if p_retries > 0 and p_retries < cardinality(p_ids) then
-        select array_agg(d.partition_id), array_agg(d.consumer_group)
-        into v_partition_ids, v_groups
-        from (
-            select distinct x.partition_id, x.consumer_group
-            from queen.log_dlq x
-            where x.id = any (c_retried)
-        ) as d;
         perform queen.dlq_flows_lock_v1(p_ids);
-        perform queen.log_cursors_ensure_v1(v_partition_ids, v_groups);
-        perform queen.log_partitions_lock_v1(
-            array(select distinct unnest(p_partition_ids[c_rest:])), true);
-        perform from queen.log_cursors_lock_v1(v_partition_ids, v_groups);
+        perform queen.dlq_cursors_lock_v1(
+            c_retried, array(select distinct unnest(p_partition_ids[c_rest:])));
         perform
         from queen.log_dlq d
         where d.id = any (p_ids)

@@ -54,7 +54,8 @@ declare
     c_not_next constant text :=
         'another message is next: one can be dead-lettered only at ' || c_cursor;
     c_leased constant text := 'the next messages are leased to a consumer';
-    c_asked_id constant uuid := p_partition_id;
+    c_job constant uuid := -- change_ids_check_v1 needs a job's own id
+        case when queen.job_partition_is_v1(p_partition_id) then p_partition_id end;
     v_cursor queen.log_consumers;
     v_next bigint;
     v_leased boolean;
@@ -63,7 +64,13 @@ declare
     v_alone boolean; -- it leaves the cursor where it is
     v_settled bigint; -- messages that the cursor passes
 begin
-    p_partition_id := queen.job_partition_v1(p_partition_id);
+    select *
+    into p_partition_id, p_off
+    from queen.message_served_v1(p_group, queen.job_partition_v1(p_partition_id), p_off);
+    if p_partition_id is null then
+        refusal := 'the message does not meet the group''s condition, or is not judged yet';
+        return;
+    end if;
 
     -- 1. Register the queue mode if nobody has consumed the partition, and the message is a job or
     --    the first stored one.
@@ -117,7 +124,8 @@ begin
     where job.group_id = v_group_id and job.partition_id = p_partition_id and job."offset" = p_off
     for update;
     perform queen.change_ids_check_v1(
-        p_ids, p_group, p_queue => null, p_partition => null, p_partition_id => c_asked_id);
+        p_ids, p_group, p_queue => null, p_partition => null,
+        p_partition_id => coalesce(c_job, p_partition_id));
 
     -- 5. Decide whether the message may be filed.
     select greatest(segment.base_offset, v_cursor.committed + 1)

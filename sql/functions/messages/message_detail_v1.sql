@@ -36,15 +36,19 @@ as $$
     cross join lateral (
         select coalesce(p_offset, queen.job_offset_v1(p_partition_id),
                         (select min(f.found) from queen.log_txn_find_v1(p.id, array[p_hash], greatest(p.txns_start, p.log_start), null, null) as f),
-                        (select min(j."offset")
-                         from queen.log_cursors_v1(p) as c, queen.jobs_returned_v1(c.group_id, p_hash) as j
-                         where j.partition_id = p.id and j.due_at < 'infinity' and j.blob is not null),
+                        (select min(shown."offset")
+                         from queen.log_groups c, queen.jobs_returned_v1(c.id, p_hash) as j,
+                              queen.message_shown_v1(j.partition_id, j."offset") as shown
+                         where c.queue_id = any (queen.queue_with_filters_v1(q.name))
+                           and shown.partition_id = p.id and j.due_at < 'infinity' and j.blob is not null),
                         (select e."offset" from queen.dlq_of_address_v1(p.id, p_txn) as x, lateral (select * from queen.log_dlq y where y.id = x.id limit 1) as e
                          order by x.failed_at desc limit 1)) as off
         offset 0) as a
     left join lateral (
         select a.off, a.off as base_offset, j.created_at, j.blob, false as is_letter, null::uuid as message_id
-        from unnest(g.group_ids) as x (id), queen.job_row_v1(x.id, p.id, a.off) as j where j.hash = p_hash and j.blob is not null
+        from queen.log_groups c, queen.message_served_v1(c.consumer_group, p.id, a.off) as served,
+             queen.job_row_v1(c.id, served.partition_id, served."offset") as j
+        where c.queue_id = any (queen.queue_with_filters_v1(q.name)) and j.hash = p_hash and j.blob is not null
         union all
         select a.off, a.off, coalesce(e.created_at, e.failed_at), e.payload, true, e.message_id
         from queen.log_dlq e
@@ -71,7 +75,7 @@ as $$
                        when j.due_at < 'infinity' then queen.job_state_v1(j, statement_timestamp())
                        when (c.committed >= c."offset" or (c.cursor).set_aside @> c."offset" or j.due_at = 'infinity')
                             and exists (select from queen.log_dlq e
-                                        where e.partition_id = c.partition_id and e."offset" = c."offset"
+                                        where e.partition_id = p.id and e."offset" = s.off
                                           and (e.consumer_group = c.consumer_group and e.rewound_for is null) is true)
                            then 'dead_letter'
                        else coalesce(queen.job_state_v1(j, statement_timestamp()),

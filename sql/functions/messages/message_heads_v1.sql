@@ -16,9 +16,11 @@ language sql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
     with cursors as (
-        select c.committed + 1 as first
-        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(p) as c
-        where c.consumer_group = coalesce(p_group, c.consumer_group)
+        select least(c.committed, queen.filter_passed_v1(p.id, shown.name)) + 1 as first
+        from queen.log_partition_v1(p_partition_id) as p,
+             queen.log_cursors_v1(p) as c,
+             queen.filter_group_v1(c.consumer_group) as shown (name)
+        where shown.name = coalesce(p_group, shown.name)
     ), heads as (
         select s.base_offset, s.bytes,
                case when p_group is null then 0 else min(r.first) end as first

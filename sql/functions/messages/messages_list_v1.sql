@@ -71,8 +71,7 @@ begin
             if p_status = 'dead_letter' then
                 v_listed := array(select distinct d."offset" from queen.log_dlq d
                                   where d.partition_id = v_part.id and d."offset" between v_low and v_high
-                                  order by 1 desc limit v_need)
-                    || queen.filter_dead_offsets_v1(v_part.id, v_low, v_high, v_need);
+                                  order by 1 desc limit v_need);
             elsif p_status not in ('', 'completed') and v_progress.group_ids is not null then
                 v_listed := queen.messages_with_rows_v1(v_part.id, p_status, v_low, v_high, v_need);
             end if;

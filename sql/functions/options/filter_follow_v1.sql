@@ -13,7 +13,7 @@ declare
         from queen.queue_options_v1() as spec
         where spec.section not in ('Retention', 'Reading', 'Labels', 'Size and priority', 'SQS')
           and spec.option not in ('profile', 'leaseScope', 'spread', 'windowBuffer')
-           or spec.option in ('jobHistory', 'postponeByPush')
+           or spec.option in ('jobHistory', 'postponeByPush', 'priority')
     );
 begin
     execute format(

@@ -8,9 +8,10 @@ returns text
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
-declare
-    c_hidden constant text := queen.name_filter_v1(p_queue, p_group);
 begin
-    return coalesce((select name from queen.queues where queues.name = c_hidden), p_queue);
+    if (select p_group = any (filtered_groups) from queen.queues where queues.name = p_queue) then
+        return queen.name_filter_v1(p_queue, p_group);
+    end if;
+    return p_queue;
 end
 $$;

@@ -4,11 +4,10 @@
 --             p_groups, p_sub_modes, p_sub_froms  aligned: who subscribes, and from where
 --             p_conflate   aligned: the delivery policy that a first pop asks for; NULL = none
 --             p_workers    aligned: the lease ids of the pops
---             p_named      the pops name their queues
--- Raises:     QP003 with p_named, if a group has become filtered there meanwhile; QG001 if a pop
---             with the mode 'existing' would choose its group's start, or make it conflate
+-- Raises:     QG001 if a pop with the mode 'existing' would choose its group's start, or make it
+--             conflate
 -- Returns:    per element: registered: is the group registered on the queue now? false: another call is
---             at it, or the queue is gone; the caller looks again soon. conflation: the stored policy,
+--             at it, the queue is gone, or the group has become filtered there; the caller looks again soon. conflation: the stored policy,
 --             NULL when not registered.
 -- Algorithm:  registered pairs cost two index probes. For the rest: a try-lock keeps concurrent first
 --             pops from queueing up behind each other; the queue rows are locked FOR UPDATE, which
@@ -23,7 +22,7 @@ create or replace function queen.log_group_register_v1(p_queue_ids uuid[], p_gro
                                                        p_sub_modes text[], p_sub_froms text[],
                                                        p_conflate boolean[],
                                                        out registered boolean[], out conflation boolean[],
-                                                       p_workers text[] default null, p_named boolean default false)
+                                                       p_workers text[] default null)
 language plpgsql
 as $$
 #variable_conflict use_column
@@ -65,10 +64,9 @@ begin
         end if;
         v_alive := v_alive || case when found then v_id end;
     end loop;
-    if p_named and exists (select from unnest(v_queue_ids, v_groups) as u (id, name),
-                               lateral (select from queen.queues q where q.filter_of = u.id and q.filter_group = u.name limit 1) as hidden) then
-        raise exception 'the group is filtered' using errcode = 'QP003';
-    end if;
+    select array_agg(u.id), array_agg(u.name) into v_queue_ids, v_groups
+    from unnest(v_queue_ids, v_groups) as u (id, name)
+    where (select u.name = any (q.filtered_groups) from queen.queues q where q.id = u.id) is not true;
     if 'existing' = any (p_sub_modes) and exists (
         select
         from unnest(p_queue_ids, p_groups, p_sub_modes, p_conflate)

@@ -3,6 +3,7 @@
 -- Parameters: p_namespace, p_task  '' = any; the rest as log_pop_multi_v1
 --             p_queues  names: the others have no work, and are not read; NULL = not known
 --             p_skipped  names of queues to leave out, unless no other is left
+--             p_may_wait  the caller has yet to wait for the keeper, so a filtered group counts as moved
 -- Returns:    as log_pop_multi_v1, claim = 1; conflation is NULL when the policies of the queues differ.
 --             With p_queues, an empty result has a row for each of them where something is pending, with its place as claim.
 -- Algorithm:  registers the group on each matching queue, and subscribes it to the labels for later ones.
@@ -20,7 +21,7 @@ create or replace function queen.log_pop_discover_v1(p_namespace text, p_task te
                                                      p_width int, p_most_bytes int,
                                                      p_cut_bytes int, p_chosen text,
                                                      p_retry_width int, p_queues text[],
-                                                     p_skipped text[])
+                                                     p_skipped text[], p_may_wait boolean default false)
 returns setof queen.pop_result
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -35,6 +36,7 @@ declare
     v_ranked boolean;
     v_restricted boolean;
     v_has_jobs boolean;
+    v_has_filters boolean;
     v_job_id uuid;
     v_known uuid[];
     v_searched uuid[];
@@ -51,18 +53,24 @@ begin
     -- The sizes of a conflating pop depend on the policies of all its queues.
     if v_names is null or exists (select from unnest(p_queues) as u (name) join queen.queues q on q.name = u.name
                                   cross join lateral queen.group_metadata_v1(q.id, p_group) as m where m.conflation) then
-        v_names := array(select l.name from queen.pop_labelled_queues_v1(p_namespace, p_task, null) as l);
+        v_names := array(select l.name from queen.pop_labelled_queues_v1(p_namespace, p_task, p_group, null) as l);
         if not v_names <@ p_skipped then
             v_names := array(select u.name from unnest(v_names) as u (name) where u.name <> all (p_skipped));
         end if;
     end if;
     select array_agg(q.id), bool_or(q.priority <> 0),
-           bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null)
-    into v_ids, v_ranked, v_restricted, v_has_jobs
+           bool_or(queen.claim_is_restricted_v1(row(q.*), p_group)), bool_or(k.id is not null),
+           bool_or(q.filter_of is not null)
+    into v_ids, v_ranked, v_restricted, v_has_jobs, v_has_filters
     from unnest(v_names) as u (name)
     cross join lateral (select x.* from queen.queues x where x.name = u.name limit 1) as q
-    left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1()
-    where p_namespace in ('', q.namespace) and p_task in ('', q.task);
+    cross join lateral queen.pop_has_labels_v1(row(q.*), p_namespace, p_task)
+    left join queen.log_catalog k on k.queue_id = q.id and k.name = queen.job_partition_name_v1();
+    if v_has_filters and p_may_wait then
+        select 1, '' into v_row.claim, v_row.queue;
+        return next v_row;
+        return;
+    end if;
     if v_ids is not null then
         select array_agg(u.id) filter (where u.registered), array_agg(u.id) filter (where u.conflation),
                case when bool_and(coalesce(u.conflation, p_conflate, false))
@@ -78,7 +86,7 @@ begin
     -- A queue that came before a new subscription is registered by the next call: this one must not
     -- wait for a queue any more.
     if queen.label_subscribe_v1(p_namespace, p_task, p_group, p_sub_mode, p_sub_from) then
-        if exists (select from queen.pop_labelled_queues_v1(p_namespace, p_task, null) as labelled
+        if exists (select from queen.pop_labelled_queues_v1(p_namespace, p_task, p_group, null) as labelled
                    join queen.queues queue using (name)
                    where not exists (select from queen.group_metadata_v1(queue.id, p_group))) then
             select 0, v_conflation, false, false
@@ -162,7 +170,7 @@ begin
                 from queen.pop_may_have_work_v1(q.id, p_group) as w,
                      queen.log_pop_retry_v1(array[q.id], null, p_group, w.found and queen.claim_is_restricted_v1(row(q.*), p_group)) as x
                 where q.id = any (v_known)) as r
-            where p_namespace in ('', q.namespace) and p_task in ('', q.task)
+            cross join lateral queen.pop_has_labels_v1(row(q.*), p_namespace, p_task)
             order by u.ord
         loop
             return next v_row;

@@ -4,7 +4,8 @@
 -- Parameters: as of log_pop_multi_v1, with an element for each entry
 -- Returns:    as log_pop_multi_v1, with the entry's number as claim. The rows end with those of the
 --             entry that was served.
---             An earlier entry has none if nothing is pending there.
+--             An earlier entry has none if nothing is pending there. If the group of an entry has
+--             moved, that entry's row is the only one.
 -- Algorithm:  all queues are created and all groups registered first, so a subscription does not
 --             depend on the entries before it.
 --             No claim is held for minPopWaitTime, which would keep the lock of its job cursor
@@ -38,23 +39,31 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
-    c_ids constant uuid[] := (queen.pop_queues_v1(p_queues, p_groups, p_must_exist)).p_ids;
-    c_registered constant boolean[] :=
-        (queen.log_group_register_v1(
-             c_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers,
-             p_named => true)).registered;
+    v_ids uuid[];
+    v_moved int[];
+    v_registered boolean[];
     v_row queen.pop_result;
     v_served boolean := false;
     i int;
 begin
+    select found.p_ids, found.p_moved
+    into v_ids, v_moved
+    from queen.pop_queues_v1(p_queues, p_groups, p_must_exist) as found;
+    if v_moved is not null then
+        select v_moved[1], '' into v_row.claim, v_row.queue;
+        return next v_row;
+        return;
+    end if;
+    v_registered := (queen.log_group_register_v1(
+        v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers)).registered;
     for i in
         select u.ord
-        from unnest(c_ids, p_groups, c_registered) with ordinality as u (id, name, registered, ord)
+        from unnest(v_ids, p_groups, v_registered) with ordinality as u (id, name, registered, ord)
         where not u.registered
           or (select w.found from queen.pop_may_have_work_v1(u.id, u.name) as w)
         order by u.ord
     loop
-        if not c_registered[i] then
+        if not v_registered[i] then
             v_row := null;
             select i, 0, false, false
             into v_row.claim, v_row.retry_after_ms, v_row.held, v_row.blocked;

@@ -25,6 +25,7 @@
 --             applies; held: something is claimable, but the caller waits for more; auto_partitions and
 --             auto_batch: what was chosen. conflated: see log_pop_serve_newest_v1; NULL = not conflating.
 --             blocked: see log_pop_retry_v1. last_error: of a message that comes from its row in log_jobs, '' if none; otherwise NULL.
+--             The empty row of a claim whose group has moved (pop_queues_v1) has the queue ''.
 --             In the rows of a batch, retry_after_ms is 0 if more may follow it in its partition. In those of jobs, it is what
 --             the next claim would be told, or 0 if that might get something.
 -- Algorithm:  unknown queues are created and groups registered, both at first contact only and for all
@@ -76,6 +77,7 @@ declare
     v_partitions uuid[];
     v_caps int[];
     v_restricted int[];             -- the claims that a pause or limit applies to
+    v_moved int[];
     v_limited boolean;              -- some of them have taken a partition
     v_newest_claims int[];
     v_newest_partitions uuid[];
@@ -87,9 +89,9 @@ begin
             return;
         end if;
     end if;
-    select * into v_ids, v_waits, v_job_ids, v_restricted from queen.pop_queues_v1(p_queues, p_groups, p_must_exist);
+    select * into v_ids, v_waits, v_job_ids, v_restricted, v_moved from queen.pop_queues_v1(p_queues, p_groups, p_must_exist);
     select r.registered, r.conflation into v_registered, v_conflation
-    from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers, p_named => true) as r;
+    from queen.log_group_register_v1(v_ids, p_groups, p_sub_modes, p_sub_froms, p_conflate, p_workers) as r;
     if v_served > 0 then
         v_registered[1 : v_served] := array_fill(null::boolean, array[v_served]);
         v_ids[1 : v_served] := array_fill(null::uuid, array[v_served]);
@@ -186,7 +188,8 @@ begin
                  false as blocked, s.last_error
           from served s
           union all
-          select e.claim, p_queues[e.claim], null, null, null, null, null, null, null, null, null, null,
+          select e.claim, case when e.claim = any (v_moved) then '' else p_queues[e.claim] end,
+                 null, null, null, null, null, null, null, null, null, null,
                  case when v_holds[e.claim] is not null then v_holds[e.claim]
                       when e.target is null then 0 else w.ms end, null, 0, w.blocked is true, null
           from empty e

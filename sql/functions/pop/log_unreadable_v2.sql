@@ -51,13 +51,7 @@ begin
         p_retries => 0, p_message_id => null, p_txn => null, p_payload => null)
     from unnest(p_from, p_to) as run (low, high)
     cross join lateral generate_series(run.low, run.high) as message (off)
-    where not exists (
-              select
-              from queen.log_dlq letter
-              where letter.partition_id = p_partition_id
-                and letter.consumer_group = p_group
-                and letter."offset" = message.off
-          );
+    where not queen.job_is_dead_v1(p_partition_id, p_group, message.off);
     get diagnostics filed = row_count;
 
     -- 3. Jobs and retries end when their rows are deleted.

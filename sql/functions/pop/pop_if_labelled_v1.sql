@@ -18,10 +18,8 @@ begin
         continue when p_namespaces[i] is null;
         if not exists (
                 select
-                from queen.queues q
+                from queen.queues q, queen.pop_has_labels_v1(q, p_namespaces[i], p_tasks[i])
                 where q.name = p_queues[i]
-                  and p_namespaces[i] in ('', q.namespace)
-                  and p_tasks[i] in ('', q.task)
             )
         then
             p_values[i] := p_otherwise;

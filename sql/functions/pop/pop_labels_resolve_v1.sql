@@ -12,6 +12,6 @@ language plpgsql
 as $$
 begin
     perform queen.label_subscribe_v1(p_namespace, p_task, p_group, p_sub_mode, p_sub_from);
-    return query select * from queen.pop_labelled_queues_v1(p_namespace, p_task, p_limit);
+    return query select * from queen.pop_labelled_queues_v1(p_namespace, p_task, p_group, p_limit);
 end
 $$;

@@ -28,7 +28,8 @@ begin
                    select p.id
                    from (
                             select case
-                                when u.queue is null then queen.job_partition_v1(u.id)
+                                when u.queue is null
+                                    then queen.partition_shown_v1(queen.job_partition_v1(u.id))
                                 else (
                                         select k.id
                                         from queen.queues q,

@@ -1,13 +1,12 @@
 -- filter_create_v1: creates the hidden queue of a filtered group, and begins its intake.
 --
 -- Parameters: as of filter_open_v1
--- Raises:     SQLSTATE 22R02, 22R08, 22R09, and those of reader_link_v1
+-- Raises:     SQLSTATE 22R02, 22R08, and those of filter_place_inherit_v1 and reader_link_v1
 -- Algorithm:  the place in the source starts where the pop asks, and the group wants every copy.
---             A group that only labels have brought has not read, so it may become filtered.
 -- Tables:     queues (insert, update), consumer_groups_metadata (update), those of the
 --             functions called
--- Locks, in order: the source's row FOR NO KEY UPDATE, those of reader_link_v1. The caller holds
---             that of readers_turn_v1.
+-- Locks, in order: the source's row FOR UPDATE, which waits for seeks and positions; those of
+--             filter_place_inherit_v1 and reader_link_v1. The caller holds that of readers_turn_v1.
 create or replace function queen.filter_create_v1(
     p_queue text, p_group text, p_condition text, p_mode text, p_from text, p_conflate boolean
 )
@@ -20,7 +19,7 @@ declare
     v_hidden queen.queues;
 begin
     -- 1. Check the source and the group.
-    select * into v_source from queen.queues where queues.name = p_queue for no key update;
+    select * into v_source from queen.queues where queues.name = p_queue for update;
     if not found then
         raise exception 'queue "%" does not exist, and a pop with where does not create it', c_title
             using errcode = '22R08';
@@ -28,22 +27,8 @@ begin
         raise exception 'where needs an ordered queue, but "%" is a job queue or has held jobs; '
             'push each kind of job to a queue of its own', c_title
             using errcode = '22R02';
-    elsif exists (
-        select
-        from queen.group_metadata_v1(v_source.id, p_group) as metadata
-        where metadata.by_labels is not true
-    ) then
-        raise exception 'the group "%" reads "%" without a condition; delete the group first, or '
-            'use another', left(p_group, 64), c_title
-            using errcode = '22R09';
-    elsif exists (select from queen.group_metadata_v1(v_source.id, p_group)) then
-        delete from queen.consumer_groups_metadata metadata
-        where metadata.queue_id = v_source.id and metadata.consumer_group = p_group;
-        perform queen.group_delete_v3(p_group, p_queue, p_metadata => false, p_counts => false);
-        perform queen.group_options_store_v1(
-            v_source.id, p_group, v_source.group_overrides -> p_group)
-        where v_source.group_overrides ? p_group;
     end if;
+    perform queen.filter_place_inherit_v1(v_source, p_group);
 
     -- 2. Create the hidden queue, and its place in the source.
     insert into queen.queues (

@@ -2,7 +2,8 @@
 -- seek or a replay.
 --
 -- Algorithm:  it has one snapshot, so it sees a replay as its dead letter, its held job or its row.
--- Tables:     log_partitions, log_groups, log_jobs, log_dlq, flow_jobs (read)
+-- Tables:     log_partitions, log_groups, log_jobs, log_dlq, flow_jobs, those of filter_copies_v1
+--             (read)
 -- Locks:      none
 create or replace function queen.job_can_run_v1(p_partition_id uuid, p_offset bigint)
 returns boolean
@@ -40,6 +41,13 @@ begin
                         and f.partition_id is null
                       limit 1
                   ))
+        )
+        or exists (
+            select
+            from queen.filter_copies_v1(p_partition_id, p_offset) as copy,
+                 queen.log_catalog_v1(copy.partition_id) as copies,
+                 queen.log_group_v1(copies.queue_id, copy.consumer_group) as member,
+                 queen.job_row_v1(member.id, copy.partition_id, copy."offset")
         );
 end
 $$;

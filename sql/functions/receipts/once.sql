@@ -18,8 +18,10 @@ security definer
 set search_path = pg_catalog, pg_temp set jit = off
 as $$
 declare
-    c_partition_id constant uuid := queen.job_partition_v1(partition_id);
-    c_period constant interval := queen.job_receipt_period_v1(c_partition_id, "offset");
+    c_job constant record :=
+        queen.job_receipt_period_v1(queen.job_partition_v1(partition_id), "offset");
+    c_partition_id constant uuid := c_job.p_partition_id;
+    c_period constant interval := c_job.period;
     c_now constant timestamptz := clock_timestamp();
 begin
     if num_nulls(partition_id, "offset", consumer_group, transaction_id) > 0 then
@@ -36,7 +38,8 @@ begin
                     1, 16))
         on conflict
         do nothing;
-        if not found or queen.job_receipt_period_v1(c_partition_id, "offset") is not null then
+        if not found or (queen.job_receipt_period_v1(c_partition_id, "offset")).period is not null
+        then
             return found;
         end if;
     end if;

@@ -47,7 +47,8 @@ begin
     from unnest(v_ids, v_groups) as moved (id, name)
     where not p_all; -- otherwise nothing is left behind these cursors
     perform queen.jobs_delete_v1(
-        c.group_id, p.id, 0, case when p_all then 9223372036854775807 else u.upto end, p_all)
+        c.group_id, p.id, p_upto => case when p_all then 9223372036854775807 else u.upto end,
+        p_copies => p_all)
     from unnest(p_partition_ids, c_uptos) as u (id, upto),
          queen.log_partition_v1(u.id) as p,
          queen.log_cursors_v1(row(p.*)) as c

@@ -2,7 +2,7 @@
 --
 -- Parameters: p_max_partitions; p_days  idle for so long
 -- Returns:    partitions deleted
--- Algorithm:  no segment, no dead letter, no row of log_jobs or job_attempts, no stream state, no live lease, and neither created, written
+-- Algorithm:  no segment, no dead letter, no partition of copies, no row of log_jobs or job_attempts, no stream state, no live lease, and neither created, written
 --             nor consumed from within p_days. Its id and offsets stay in retired_partitions, which only
 --             look-ups by name read. Default and the job partition share a row, with the higher offset.
 -- Tables:     retired_partitions (insert, update), log_txns, log_work, queen.stream_cycles (delete), log_dlq, queen.stream_state (read), those of
@@ -25,6 +25,7 @@ begin
           from (select x.id from queen.log_partitions x
                 where x.oldest_live_at is null and x.last_write_at < v_cutoff and x.created_at < v_cutoff
                   and not exists (select 1 from queen.log_dlq d where d.partition_id = x.id)
+                  and not exists (select 1 from queen.filter_partitions_v1(x.id))
                   and not exists (select 1 from queen.log_groups g join queen.log_jobs j on j.group_id = g.id
                                   where g.queue_id = x.queue_id and j.partition_id = x.id)
                   and not (queen.job_partition_is_v1(x.id)

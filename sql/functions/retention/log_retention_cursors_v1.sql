@@ -10,8 +10,7 @@
 --             In a FIFO queue, a lease ends with its messages, because a visibility timeout can
 --             last for hours.
 -- Tables:     log_consumers (update), queues, log_segments (read), log_old_txns (insert, update),
---             those of group_losses_note_v1 and filter_copies_cut_v1, which it calls for every
---             deletion of that kind
+--             those of group_losses_note_v1, filter_copies_cut_v1 and filter_origins_keep_v1
 -- Locks, in order: log_consumers FOR UPDATE ascending by group, group_losses, log_old_txns
 --             ascending; the caller holds the partition
 create or replace function queen.log_retention_cursors_v1(
@@ -37,7 +36,11 @@ begin
     then -- also without such a cursor, because open rows lie behind theirs
         perform queen.group_losses_note_v1(p_partition_id, p_end);
     end if;
-    perform queen.filter_copies_cut_v1(p_partition_id, p_end, p_aged);
+    if queen.partition_shown_v1(p_partition_id) = p_partition_id then
+        perform queen.filter_copies_cut_v1(p_partition_id, p_end, p_aged);
+    else
+        perform queen.filter_origins_keep_v1(p_partition_id, p_end);
+    end if;
     if v_ids is null then
         return;
     end if;

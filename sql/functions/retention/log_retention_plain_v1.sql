@@ -24,6 +24,7 @@ declare
     c_most_segments constant int := 16; -- of a partition
     c_most_bytes constant int := 64 << 10; -- of a partition
     v_locked uuid[];
+    v_copies uuid[];
     v_ids uuid[];
     v_ends bigint[];
     v_kinds text[];
@@ -31,8 +32,15 @@ declare
     v_segments bigint;
 begin
     v_locked := queen.log_partitions_lock_v1(p_partition_ids[:c_most_partitions], false);
+    v_copies := queen.log_partitions_lock_v1(
+        array(
+            select copies.id
+            from unnest(v_locked) as held (id), queen.filter_partitions_v1(held.id) as copies
+        ),
+        false);
 
-    -- 1. Find the plain partitions, and lock their cursors that lose messages.
+    -- 1. Find the plain partitions, and lock their cursors that lose messages. A partition is plain
+    --    only if those of its copies are, which are cut with it.
     with named as materialized (
         select part as stored, given.*
         from unnest(p_partition_ids[:c_most_partitions], p_befores[:c_most_partitions],
@@ -42,20 +50,24 @@ begin
         where given.id = any (v_locked)
           and not starts_with(queen.partition_label_v1(part.name), 'Default')
     ), plain_queues as materialized (
-        select queue.id, queue.retention_keep_last
+        select queue.id, queue.retention_keep_last, queue.filtered_groups is not null as has_copies
         from queen.queues queue
         where queue.id = any (array(select (named.stored).queue_id from named))
           and not queen.queue_has_jobs_v1(queue)
-          and queue.filtered_groups is null
     ), due as materialized (
-        select named.stored, named.kind, front.end_offset
+        select named.stored, named.kind, front.end_offset, plain_queues.has_copies
         from named
         join plain_queues on plain_queues.id = (named.stored).queue_id
         cross join lateral (
             select case
                 when named.kind = 'completed_retention'
                     then (
-                        select coalesce(min(reader.committed), -1)
+                        select least(
+                            coalesce(min(reader.committed), -1),
+                            case
+                                when plain_queues.has_copies
+                                    then queen.filter_passed_v1(named.id, p_group => null)
+                            end)
                         from queen.log_cursors_v1(named.stored) as reader
                     )
                 else named.upto
@@ -78,9 +90,22 @@ begin
                   plain_queues.retention_keep_last) is null
         ) as front
         where front.bytes <= c_most_bytes
-    ), plain as materialized (
-        select (due.stored).id, due.end_offset, due.kind, readers.places
+    ), cuts as materialized (
+        select (due.stored).id as source_id, due.stored, due.kind, due.end_offset
         from due
+        union all
+        select (due.stored).id, part, due.kind,
+               queen.filter_offset_v1(part.id, due.end_offset + 1) - 1
+        from due
+        cross join lateral queen.filter_partitions_v1((due.stored).id) as copies
+        cross join lateral queen.log_partition_v1(copies.id) as part
+        where due.has_copies
+    ), checked as materialized (
+        select (due.stored).id, due.source_id, due.end_offset, due.kind, readers.places,
+               due.end_offset >= (due.stored).log_start as has_segments,
+               bool_and(readers.obstacles = 0 and (due.stored).id = any (v_locked || v_copies))
+                   over (partition by due.source_id) as is_plain
+        from cuts as due
         cross join lateral (
             select array_agg(held.place) filter (where held.place is not null) as places,
                    count(*) filter (
@@ -106,7 +131,8 @@ begin
                 for update of consumer skip locked
             ) as held on true
         ) as readers
-        where readers.obstacles = 0
+    ), plain as (
+        select * from checked where checked.is_plain and checked.has_segments
     )
     select array_agg(plain.id), array_agg(plain.end_offset), array_agg(plain.kind),
            array(select unnest(each.places) from plain as each)
@@ -154,6 +180,7 @@ begin
         cross join lateral queen.log_catalog_v1(cut.id) as catalog
         join queen.log_segments segment
             on segment.partition_id = cut.id and segment.base_offset <= cut.end_offset
+        where cut.id = any (v_locked)
         group by catalog.queue_id, cut.kind
         returning retention_history.segments
     )

@@ -38,14 +38,9 @@ begin
     ), letters as (
         select distinct on (d.consumer_group) d.consumer_group, d.id, d.reason
         from (
-            select p_partition_id, p_offset
-            union all
-            select partition_id, "offset" from present where partition_id <> p_partition_id
-        ) as stored (id, off)
-        cross join lateral (
             select e.consumer_group, e.id, e.reason, e.failed_at
             from queen.log_dlq e
-            where e.partition_id = stored.id and e."offset" between stored.off and stored.off
+            where e.partition_id = p_partition_id and e."offset" between p_offset and p_offset
             order by e."offset"
             limit p_limit + 1
         ) as d

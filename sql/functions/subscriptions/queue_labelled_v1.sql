@@ -35,6 +35,7 @@ begin
             for key share skip locked
         ) as not_being_deleted
         where queue.id = new.id
+          and (subscription.consumer_group = any (queue.filtered_groups)) is not true
         order by subscription.consumer_group, subscription.subscription_timestamp
         on conflict
         do nothing

@@ -50,7 +50,7 @@ begin
                   and c.consumer_group <> all (array(
                           select d.consumer_group
                           from queen.log_dlq d
-                          where d.partition_id = p.id and d."offset" = held.off
+                          where d.partition_id = p_partition_id and d."offset" = p_offset
                       ))
                   then false
               -- A row without a lease waits for a retry or was cancelled, unless it has the reason

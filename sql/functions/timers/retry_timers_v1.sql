@@ -9,12 +9,7 @@ returns table (timer_key text, job queen.log_jobs)
 language sql stable
 as $$
     select concat_ws(':', 'retry', g.id, j.partition_id, j."offset"), row(j.*)::queen.log_jobs
-    from (
-        select x.id
-        from queen.queues x
-        where x.name = p_queue collate "default"
-        limit 1
-    ) as q
+    from unnest(queen.queue_with_filters_v1(p_queue collate "default")) as q (id)
     cross join lateral (
         select x.id, x.consumer_group
         from queen.log_groups x
@@ -42,7 +37,7 @@ as $$
                  p_key collate "C",
                  '^retry:' || g.id
                      || ':([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})'
-                        ':(0|[1-9][0-9]{0,17})$') as m,
+                        ':(0|[1-9][0-9]{0,17}|-4[0-9]{18})$') as m,
              queen.job_row_v1(g.id, m[1]::uuid, m[2]::bigint) as o
         where starts_with(p_key, 'retry:')
           and queen.job_state_v1(o, statement_timestamp()) = 'retrying'

@@ -19,6 +19,7 @@ declare
         from generate_series(1, length(p_ack.hashes), 16) as start
     );
     c_given constant bigint[] := queen.ack_given_v1(p_ack.errors);
+    c_stored constant bigint[] := queen.ack_offsets_stored_v1(p_ack.partition_id, c_given);
     v_fit record;
     v_fitting bigint[];
     v_taken bigint[]; -- places in p_ack
@@ -29,14 +30,14 @@ begin
     -- Any other deleted message of the lease has had its ack, whose repeat must take nothing.
     if c_given is not null and p_passed.offsets is not null then
         v_fit := queen.ack_fit_v1(
-            p_ack.partition_id, c_hashes, c_given,
+            p_ack.partition_id, c_hashes, c_stored,
             array(
                 select case
                     when (item.hash, item.given)
                         in (select * from unnest(p_passed.hashes, p_passed.offsets))
                         then item.given
                 end
-                from unnest(c_hashes, c_given) as item (hash, given)
+                from unnest(c_hashes, c_stored) as item (hash, given)
             ),
             p_passed.offsets[1],
             p_trusted => multirange(p_passed.lease_offsets) - (

@@ -176,7 +176,7 @@ begin
                 ));
         end if;
         if p_positions is not null then
-            perform queen.positions_prepare_v1(
+            p_positions := queen.positions_prepare_v1(
                 p_positions, p_segments.queues, p_segments.partitions);
         end if;
         if cardinality(p_acks.leases) = 0 and '' = any (p_acks.workers) then

@@ -8,7 +8,7 @@
 --             A resting partition is listed, so that reports see the group's activity.
 -- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups
 --             (read), those of job_letters_seek_v1 and jobs_seek_v1
--- Locks:      those of positions_settle_v1 and jobs_seek_v1
+-- Locks:      those of filter_positions_v1, positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(
     p_positions jsonb, p_leases text[]
 )
@@ -20,6 +20,7 @@ declare
     v_moves jsonb;
     v_back record;
 begin
+    p_positions := queen.filter_positions_v1(p_positions);
     v_moves := queen.positions_settle_v1(p_positions, p_leases);
     perform queen.set_aside_pass_v1(array_agg(r.partition_id), array_agg(r.consumer_group))
     from queen.positions_rows_v1(v_moves) as r;

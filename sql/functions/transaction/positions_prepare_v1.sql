@@ -3,6 +3,7 @@
 --
 -- Parameters: p_queues, p_partitions  of the transaction's pushes, which are provisioned here too
 --                 to keep the lock order
+-- Returns:    the positions, each with the queue that serves its group (queue_serving_v1)
 -- Raises:     QT004 for an unknown queue; QG001 for a new group with the mode 'existing'
 -- Tables:     those of log_provision_v1; consumer_groups_metadata (insert, update)
 -- Locks, in order: new queues rows; queues ascending by id, FOR UPDATE if a group is new or came
@@ -11,23 +12,33 @@
 create or replace function queen.positions_prepare_v1(
     p_positions jsonb, p_queues text[], p_partitions text[]
 )
-returns void
+returns jsonb
 language plpgsql
 as $$
 declare
     v_registers boolean;
     v_has_sought boolean;
+    v_served jsonb;
     v_unknown record;
     v_denied bigint;
     v_ids uuid[];
     v_groups text[];
 begin
     perform queen.log_queue_create_v1(p_queues);
-    select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition),
-           bool_or(m.queue_id is null or m.by_labels is true), bool_or(m.sought_from is not null)
-    into p_queues, p_partitions, v_registers, v_has_sought
-    from queen.positions_rows_v1(p_positions) as r
-    left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
+
+    -- A filtered group has no subscription in its source. It needs its partition in both queues.
+    for v_try in 1 .. 2 loop
+        select p_queues || array_agg(r.queue), p_partitions || array_agg(r.partition),
+               bool_or(m.queue_id is null or m.by_labels is true),
+               bool_or(m.sought_from is not null)
+        into p_queues, p_partitions, v_registers, v_has_sought
+        from queen.positions_rows_v1(p_positions) as r
+        left join lateral queen.group_metadata_v1(r.queue_id, r.consumer_group) as m on true;
+        exit when not v_registers;
+        v_served := queen.positions_served_v1(p_positions);
+        exit when v_served = p_positions;
+        p_positions := v_served;
+    end loop;
     if v_registers then
         perform
         from queen.queues q
@@ -40,6 +51,9 @@ begin
         where q.id = any (array(select * from queen.queue_ids_v1(p_queues)))
         order by q.id
         for key share;
+    end if;
+    if v_registers and queen.positions_served_v1(p_positions) <> p_positions then
+        raise serialization_failure using message = 'a group has just become filtered';
     end if;
     select r.place, r.queue
     into v_unknown
@@ -105,5 +119,6 @@ begin
     perform queen.log_cursors_ensure_v1(
         array_agg(r.partition_id), array_agg(r.consumer_group), true)
     from queen.positions_rows_v1(p_positions) as r;
+    return p_positions;
 end
 $$;

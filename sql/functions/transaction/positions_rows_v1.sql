@@ -6,9 +6,7 @@
 -- Returns:    place counts from 0; the ids are NULL for what does not exist
 -- Algorithm:  where Default has two partitions, a position is for the one with the message before
 --             it.
---             A position of a filtered group is left out, unless a pop by labels has given the
---             group a second cursor. Otherwise it would create one that nobody consumes.
--- Tables:     queues, log_catalog, consumer_groups_metadata (read)
+-- Tables:     queues, log_catalog (read)
 create or replace function queen.positions_rows_v1(p_positions jsonb)
 returns table (
     place bigint,
@@ -28,12 +26,8 @@ as $$
     from rows from (jsonb_to_recordset(p_positions) as (
             queue text, partition text, "group" text, mode text, "offset" bigint, metadata text))
         with ordinality as u
-    left join lateral (
-        select x.id, x.filtered_groups from queen.queues x where x.name = u.queue limit 1
-    ) as q on true
+    left join lateral (select x.id from queen.queues x where x.name = u.queue limit 1) as q on true
     cross join lateral queen.partition_meant_v1(q.id, u.partition, u."offset" - 1) as n (name)
     left join lateral queen.log_catalog_named_v1(q.id, n.name) as p on true
-    where (u."group" = any (q.filtered_groups)) is not true
-       or (select m.by_labels is not true from queen.group_metadata_v1(q.id, u."group") as m)
     order by u.queue, n.name, u."group", u.ordinality desc;
 $$;

@@ -16,14 +16,13 @@ const json = async (target) => (await c.queen.get(`/api/v1/${target}`)).json;
 const ALL = { subscriptionMode: 'all' };
 
 describe('the pops of a filtered group', () => {
-    it('deliver the history with the ids and times of the source, under offsets of their own', async () => {
+    it('deliver the history with the ids, times and offsets of the source', async () => {
         const g = new FilteredGroup(c.queen, await newQueue(c.queen));
         await g.push(['n0', 'y1']);
         await c.queen.pushItems([{ queue: g.queue, partition: 'P', transactionId: 'y2', payload: MATCH, headers: { h: '1' } }]);
         const originals = await c.queen.take(g.queue, ['n0', 'y1', 'y2']), batch = await g.take(['y1', 'y2'], ALL);
-        const kept = ({ id, partition, headers, createdAt, data, queue }) => ({ id, partition, headers, createdAt, data, queue });
+        const kept = ({ id, partition, offset, headers, createdAt, data, queue }) => ({ id, partition, offset, headers, createdAt, data, queue });
         assert.deepEqual(batch.messages.map(kept), originals.messages.slice(1).map(kept));
-        assert.deepEqual(batch.messages.map((m) => m.offset), [0, 1]);
         assert.equal((await batch.ack([['y1', 'completed']], { partitionId: originals.partitionId }))[0].success, false);
         await batch.complete();
         assert.deepEqual((await g.pop()).json, { success: true, queue: g.queue, partition: '', partitionId: '', leaseId: '',
@@ -95,39 +94,9 @@ describe('the pops of a filtered group', () => {
         assert.equal((await c.queen.get(`/api/v1/resources/queues/${missing}`)).status, 404);
         refused(await new FilteredGroup(c.queen, await newQueue(c.queen, { profile: 'jobs' })).pop(), 'bad_source');
         refused(await c.queen.post('/api/v1/configure', { queue: g.queue, options: { profile: 'jobs' } }), 'bad_source');
-        refused(await c.queen.post('/api/v1/pop/queues', { queues: [{ queue: g.queue, consumerGroup: 'g' }] }), 'bad_request');
         await newQueue(c.queen, { from: g.queue });
         for (let n = 2; n < 64; n++) await g.take([], { consumerGroup: `g${n}` });
         refused(await g.pop({ consumerGroup: 'g64' }), 'too_many_readers');
-    });
-
-    it('are not changed by a pop by namespace, which reads the whole queue, or by a position', async () => {
-        const namespace = unique(), g = await start({ namespace });
-        await g.push(['n1', 'y2']);
-        const whole = await c.queen.popDiscover({ ...ALL, namespace, consumerGroup: 'g', where: WHERE, autoAck: true });
-        assert.deepEqual([whole.json.messages.length, whole.json.filtered], [2, undefined]);
-        await g.call('POST', '/api/v1/transaction', { positions: [{ queue: g.queue, partition: 'P', consumerGroup: 'g', offset: 2 }] });
-        await g.push(['n3']);
-        await quiet(c.instance); // the workers read their lists of filtered groups
-        await g.take(['y2'], { where: undefined });
-        await g.call('POST', '/api/v1/transaction', { positions: [{ queue: g.queue, partition: 'P', consumerGroup: 'g', offset: 1 }] });
-        const again = await c.queen.popDiscover({ namespace, consumerGroup: 'g' });
-        assert.deepEqual(again.json.messages.map((m) => m.transactionId), ['y2', 'n3'], 'a position moves the second cursor');
-    });
-
-    it('get no second cursor from a position, while the others of the transaction apply', async () => {
-        const g = await start(), position = (consumerGroup, offset) => ({ queue: g.queue, partition: 'P', consumerGroup, offset });
-        await g.push(['n0', 'y1']);
-        await g.push(['y2']);
-        for (const positions of [[position('g', 0)], [position('g', null), position('plain', 2)]]) {
-            const { results } = await g.call('POST', '/api/v1/transaction', { positions });
-            assert.deepEqual(results.map((result) => result.success), positions.map(() => true));
-        }
-        await g.take(['y1', 'y2'], { autoAck: true });
-        await c.queen.take(g.queue, ['y2'], { consumerGroup: 'plain', autoAck: true });
-        assert.equal((await json(`resources/queues/${g.queue}/depth`)).pending, 0);
-        await cutMessages(c.instance, g.queue, 'completed');
-        assert.equal((await json(`resources/queues/${g.queue}`)).totals.total, 0);
     });
 
     it("follow the queue's options and the group's own, and count only matches against a rate", async () => {
@@ -167,6 +136,7 @@ describe('the routes of a filtered group', () => {
 
     it('seek among its matches, and end its lease', async () => {
         const g = await start();
+        await g.push(['n0']);
         assert.equal((await g.call('POST', 'seek', { toEnd: true })).filtered, true);
         await g.push(['y1']);
         await g.push(['n2', 'y3']);
@@ -189,7 +159,7 @@ describe('the routes of a filtered group', () => {
             await batch.ack([[id, 'dlq']]);
         }
         const letters = (await c.queen.dlq({ queue: g.queue, consumerGroup: 'g' })).json.messages;
-        assert.deepEqual(letters.map((l) => [l.queue, l.partitionId]), Array(3).fill([g.queue, batch.partitionId]));
+        assert.deepEqual(letters.map((l) => [l.queue, l.offset]), [3, 2, 1].map((offset) => [g.queue, offset]));
         const copy = (await g.call('POST', `/api/v1/messages/${batch.partitionId}/y1/retry`)).replayedAs.transaction_id;
         await g.take([copy], { autoAck: true });
         assert.equal((await g.call('POST', '/api/v1/dlq/replay', { queue: g.queue, limit: 1 })).remaining, 1);
@@ -306,7 +276,7 @@ describe("the copies of a filtered group go with the source's messages", () => {
         assert.equal((await g.call('POST', `/api/v1/queues/${g.queue}/truncate`, { partition: 'P', beforeOffset: 5, force: true })).deleted, 5);
         assert.equal(await copies(g), 3);
         await batch.complete();
-        assert.deepEqual((await g.take(['y6', 'y8'])).messages.map((m) => [m.offset, m.data]), [[4, MATCH], [5, MATCH]]);
+        assert.deepEqual((await g.take(['y6', 'y8'])).messages.map((m) => [m.offset, m.data]), [[6, MATCH], [8, MATCH]]);
     });
 
     it('by an erase, with their dead letters', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, MISS, WHERE } from '../../lib/filters.mjs';
 import { endRetryPause, expireLeases } from '../../lib/internals/cursors.mjs';
-import { cutMessages, lettersByCommit, multiplyLetters, restPartitions, unlistedPop } from '../../lib/internals/filters.mjs';
+import { cutMessages, restPartitions } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
 
@@ -12,26 +12,13 @@ const start = (options, parameters) => FilteredGroup.start(c.queen, options, par
 const json = async (target) => (await c.queen.get(`/api/v1/${target}`)).json;
 const letters = async (g) => (await c.queen.dlq({ queue: g.queue })).json.messages;
 const ackOf = ({ transactionId, partitionId, leaseId }, status = 'completed') => ({ transactionId, partitionId, leaseId, consumerGroup: 'g', status });
-const ALL = { subscriptionMode: 'all' }, WAIT = { wait: true, timeout: 30000 };
+const WAIT = { wait: true, timeout: 30000 };
 
 async function leased(ids, options, parameters) {
     const g = await start(options);
     await g.push(ids);
     return [g, await g.take(ids.filter((id) => id.startsWith('y')), parameters)];
 }
-
-describe('a pop without where, beside the second cursor of a pop by namespace', () => {
-    it('is turned back by the database', async () => {
-        const namespace = unique(), g = await start({ namespace });
-        await g.push(['n1']);
-        const whole = () => c.queen.popDiscover({ ...ALL, ...WAIT, namespace, consumerGroup: 'g', autoAck: true });
-        assert.equal((await whole()).json.messages.length, 1);
-        await g.push(['n2', 'y3']);
-        assert.deepEqual(await unlistedPop(c.instance, g.queue, 'g'), { sqlstate: 'QP003', ready: 0 });
-        assert.equal((await whole()).json.messages.length, 2);
-        await g.take(['y3'], { where: undefined });
-    });
-});
 
 describe('a delayed push of a stored id', () => {
     const item = (g, transactionId) => ({ queue: g.queue, partition: 'P', transactionId, payload: transactionId.startsWith('y') ? MATCH : MISS, delaySeconds: 3600 });
@@ -115,7 +102,7 @@ describe('the failures of a filtered group', () => {
         assert.deepEqual(await states('y3'), Array(2).fill('pending, g false'));
         for (const id of ['y0', 'y3']) await (await g.take([id], { batch: 1 })).complete();
         assert.deepEqual(await states('y3'), Array(2).fill('completed, g true'));
-        assert.deepEqual(await states('n1'), [undefined, 'completed, g skipped']);
+        assert.deepEqual(await states('n1'), Array(2).fill('completed, g skipped'));
         const found = async (id) => (await json(`messages/search?queue=${g.queue}&transactionId=${id}`)).messages.map((hit) => hit.groups.map((group) => `${group.name} ${group.state}`));
         assert.deepEqual(await Promise.all(['y0', 'n1', 'y2'].map(found)), [[['g completed']], [['g skipped']], [['g dead_letter']]]);
         assert.deepEqual([(await letters(g)).map((l) => l.errorMessage), (await g.depth()).pending], [['declined'], 0]);
@@ -135,22 +122,14 @@ describe('the failures of a filtered group', () => {
         }
     });
 
-    it('move to the queue in steps when the group is deleted', async () => {
-        const [g, batch] = await leased(['n0', 'y1']);
-        await batch.ack([['y1', 'dlq']]);
-        await multiplyLetters(c.instance, g.queue, 2500);
-        assert.equal((await g.call('DELETE', g.path)).metadataDeleted, true);
-        assert.deepEqual(await lettersByCommit(c.instance, g.queue), [1000, 1000, 500]);
-        assert.equal((await json(`resources/queues/${g.queue}`)).totals.deadLetter, 2500);
-    });
-
     it('stay as dead letters of the queue when the group is deleted', async () => {
         const [g, batch] = await leased(['n0', 'n1', 'y2']);
         await batch.ack([['y2', 'dlq', 'declined']]);
         const [before] = await letters(g);
         await g.call('DELETE', g.path);
         const page = await json(`resources/queues/${g.queue}`);
-        assert.deepEqual(await letters(g), [{ ...before, partitionId: page.partitions[0].id, offset: 2 }]);
+        assert.deepEqual(await letters(g), [before]);
+        assert.deepEqual([before.partitionId, before.offset], [page.partitions[0].id, 2]);
         assert.equal(page.totals.deadLetter, 1);
         await g.take([], { subscriptionMode: 'new' });
         await g.call('POST', `/api/v1/dlq/${before.id}/replay`, {});

@@ -36,36 +36,10 @@ export const holdCopying = (instance, queue, held) => instance.psql(`
     set paused_groups = (select array_agg(queen.filter_place_v1(filter_group)) from queen.queues where filter_of = source.id and ${held})
     where name = ${literal(queue)}`);
 
-/** What a pop without `where` gets from the database, whatever its worker knows: the SQLSTATE, and the partitions for the ready board. */
-export async function unlistedPop(instance, queue, group) {
-    const [name, named] = [queue, group].map((text) => `array[${literal(text)}]`);
-    const ready = await instance.psql(`select coalesce(cardinality(ready), 0) from queen.log_pop_ready_v1(${name}, ${named}, 10, null)`);
-    const sqlstate = await instance.psql(`do $$ begin
-        perform queen.log_pop_multi_v1(${name}, '{null}', ${named}, '{10}', '{1}', '{60}', '{lease}', '{false}', '{all}', '{""}');
-        perform set_config('test.sqlstate', '00000', false);
-        exception when others then perform set_config('test.sqlstate', sqlstate, false); end $$;
-        select current_setting('test.sqlstate')`);
-    return { sqlstate: sqlstate.split('\n').at(-1), ready: Number(ready) };
-}
-
 /** The texts by which an answer could give away the queue's hidden queues, or the places of their groups. */
 export const hiddenNames = async (instance, queue) => JSON.parse(await instance.psql(`
     select json_agg(text) from queen.queues, unnest(array[id::text, left(name, 37), queen.filter_place_v1('')]) as text
     where id in ${hiddenOf(queue)}`));
-
-/** Repeats each dead letter of the queue's filtered groups, until it is stored that many times. */
-export const multiplyLetters = (instance, queue, times) => instance.psql(`
-    insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, payload, error)
-    select partition_id, consumer_group, "offset", transaction_id, payload, error
-    from queen.log_dlq, generate_series(2, ${times})
-    where queue_id in ${hiddenOf(queue)}`);
-
-/** How many of the queue's own dead letters each transaction has written, the most first. */
-export const lettersByCommit = async (instance, queue) => JSON.parse(await instance.psql(`
-    select json_agg(letters order by letters desc) from (
-        select count(*) as letters from queen.log_dlq
-        where queue_id = (select id from queen.queues where name = ${literal(queue)})
-        group by xmin::text) as commits`));
 
 /** Lets the finished partitions of the queue and of its hidden queues come to rest. Resolves to whether all have. */
 export async function restPartitions(instance, queue) {
@@ -74,4 +48,12 @@ export async function restPartitions(instance, queue) {
         update queen.log_partitions set last_write_at = now() - interval '1 minute' where queue_id in ${queues};
         do 'begin perform queen.log_sweep_v1(500, 1000); end';
         select count(*) from ${queues} as q (id), queen.log_active_v1(q.id)`) === '0';
+}
+
+/** Keeps the workers from learning of filtered groups. Resolves to a function that ends this. */
+export async function forgetFilteredGroups(instance) {
+    const original = await instance.psql("select pg_get_functiondef('queen.queues_filtered_v1'::regproc)");
+    await instance.psql(`create or replace function queen.queues_filtered_v1(p_digest bigint) returns table (digest bigint, name text)
+        language sql stable as 'select 0::bigint, null::text where false'`);
+    return () => instance.psql(original);
 }

@@ -11,8 +11,8 @@
 /* Columns of log_push_lease_v1 as a claim's: see POP_COLUMNS. A row with an ordinal is the
  * verdict on a segment, and one with a call is a lease. Some are both. */
 #define POP_HANDOVER_COLUMNS                                                                       \
-    "ordinal, " POP_SERVED_COLUMNS_WITH("retry_after_ms",                                          \
-                                        "null::text, null::int8[], null::text") ", call"
+    "ordinal, " POP_SERVED_COLUMNS_WITH(                                                           \
+        "retry_after_ms", "null::text, null::int8[], null::text, null::int8[]") ", call"
 
 #define POP_HANDOVER_ARGS                                                                          \
     "p_groups => " POP_IF_LABELLED(                                                                \

@@ -69,18 +69,25 @@ static bool row_is_empty(const PGresult *r, int row)
     return pg_is_null(r, row, POP_PARTITION_ID) && !pop_size_declined(r, row);
 }
 
+static bool row_has_moved(const PGresult *r, int row)
+{
+    return !pg_is_null(r, row, POP_QUEUE) && pg_get_bytes(r, row, POP_QUEUE).n == 0;
+}
+
 /* For a search whose rows are all about one entry, or about all queues with some labels. */
 static struct pop_claim search_result(const struct pop_search *search, struct pop_call *call,
                                       const PGresult *r, int first, int last)
 {
     if (!row_is_empty(r, first))
         return search_found(search, call, r, first, last);
-    if (call->attempt.step == POP_SEARCH_ONE && pg_is_null(r, first, POP_QUEUE) &&
-        call->request->kind == POP_OF_LABELS) { /* the queue has lost its labels */
+    if (call->attempt.step == POP_SEARCH_ONE && call->request->kind == POP_OF_LABELS &&
+        (pg_is_null(r, first, POP_QUEUE) || row_has_moved(r, first))) { /* its list is stale */
         call->wait.set->labels_stale = true;
         pop_attempt_return_job_partition(call);
         return (struct pop_claim){.status = CLAIM_MISSED};
     }
+    if (row_has_moved(r, first))
+        return (struct pop_claim){.status = CLAIM_MOVED};
     search_note_policy(call, r, first);
     search_note_empty(search, call, call->attempt.target.key, r, first);
     if (pg_get_bool(r, first, POP_HELD))
@@ -95,6 +102,8 @@ static struct pop_claim search_list_result(const struct pop_search *search, stru
                                            const PGresult *r)
 {
     int rows = PQntuples(r), served = 0, row = 0;
+    if (rows > 0 && row_has_moved(r, 0))
+        return (struct pop_claim){.status = CLAIM_MOVED};
     while (served < rows && row_is_empty(r, served))
         served++;
     size_t passed =
@@ -208,11 +217,6 @@ static void search_done(struct pg_job *job, const struct pg_outcome *outcome)
         pop_report(first, (struct pop_claim){.status = CLAIM_NO_QUEUE});
     } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_SCOPE_DENIED) == 0) {
         pop_report(first, (struct pop_claim){.status = CLAIM_DENIED});
-    } else if (refused && strcmp(outcome->sqlstate, SQLSTATE_POP_GROUP_FILTERED) == 0) {
-        /* A pop by labels reads the whole queue, and its own search registers the group there. */
-        bool by_labels = first->request->kind == POP_OF_LABELS;
-        pop_report(first, (struct pop_claim){.status = by_labels ? CLAIM_UNDECIDED : CLAIM_FILTERED,
-                                             .next_step = POP_SEARCH_ALL});
     } else {
         search_report_failure(search, outcome);
     }

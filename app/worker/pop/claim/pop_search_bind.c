@@ -35,10 +35,10 @@ PG_STATEMENT(list_statement, "claim_list",
 PG_STATEMENT(discover_statement, "discover",
              "select " DISCOVER_COLUMNS
              " from queen.log_pop_discover_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,"
-             " $13, $14, $15[1], $16, $17, $18)",
+             " $13, $14, $15[1], $16, $17, $18, $19)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4, PG_INT4, PG_TEXT, PG_BOOL, PG_TEXT,
              PG_TEXT, PG_BOOL, PG_INT4, PG_INT4, PG_INT4, PG_TEXT_ARRAY, PG_INT4, PG_TEXT_ARRAY,
-             PG_TEXT_ARRAY);
+             PG_TEXT_ARRAY, PG_BOOL);
 
 enum { FROM_SIZE = 32, FROM_ROUNDING_MS = 20 };
 
@@ -184,6 +184,7 @@ static void discover_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pop_skips_bind(call, params);
+    pg_param_bool(params, !call->request->wait && !call->request->has_looked);
 }
 
 void pop_search_prepare(struct pop_search *search, const struct pop_call *first)

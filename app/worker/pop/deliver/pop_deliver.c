@@ -29,7 +29,8 @@ struct unpacking {
     struct buf plain;   /* a decrypted payload */
     struct pop_ids ids; /* of the partition's delivered messages */
     int64_t batch_end;
-    bool cut;        /* the batch ends before a repeated id */
+    int64_t first_shown, last_shown; /* the offsets that its client sees */
+    bool cut;                        /* the batch ends before a repeated id */
     struct buf lost; /* struct pop_run of the partition's messages that cannot be read */
 };
 
@@ -58,7 +59,7 @@ static struct pop_delivery unpack_delivery(const struct unpacking *p, int row, i
 }
 
 /* False: it cannot be decrypted. */
-static bool unpack_message(struct unpacking *p, int row, const struct frame *frame,
+static bool unpack_message(struct unpacking *p, int row, const struct frame *frame, int64_t offset,
                            struct pop_message *message)
 {
     struct payload payload;
@@ -72,11 +73,10 @@ static bool unpack_message(struct unpacking *p, int row, const struct frame *fra
     }
     message->new_delivery = pop_ids_count(&p->ids) == 1 || !pg_is_null(p->r, row, POP_EXPIRIES);
     if (message->new_delivery)
-        p->delivery = unpack_delivery(p, row, message->offset);
+        p->delivery = unpack_delivery(p, row, offset);
     message->first = p->messages == 0;
     message->id = frame->message_id;
-    message->partition_id =
-        job_id_offset(&p->id) < 0 ? p->id : job_id_make(&p->id, message->offset);
+    message->partition_id = job_id_offset(&p->id) < 0 ? p->id : job_id_make(&p->id, offset);
     message->transaction_id = frame->transaction_id;
     message->payload = &payload;
     p->call->caller->message(p->call->caller, message);
@@ -97,6 +97,8 @@ static void unpack_segment(struct unpacking *p, int row)
     if (age_us > 0) /* the server's clock may be ahead */
         WORKER_COUNT(w, pop_lag_ms, (uint64_t)(age_us / 1000 * take));
     int64_t base = pg_get_int8(p->r, row, POP_BASE);
+    size_t origins =
+        pg_is_null(p->r, row, POP_ORIGINS) ? 0 : pg_array_length(p->r, row, POP_ORIGINS);
     struct pop_run rest = {base + start, base + start + take - 1};
     struct uuid partition_id = pg_get_uuid(p->r, row, POP_PARTITION_ID);
     const struct observed_segment segment = {&partition_id, .offset = base};
@@ -114,15 +116,19 @@ static void unpack_segment(struct unpacking *p, int row)
             observe_damage(w, segment, "it ends before its last message");
             return;
         }
-        message.offset = base + i;
         if (i < start)
             continue;
         if (!pop_ids_add(&p->ids, frame.transaction_id)) {
             p->cut = true;
-            p->batch_end = message.offset - 1;
+            p->batch_end = base + i - 1;
             return;
         }
-        p->undecryptable = !unpack_message(p, row, &frame, &message);
+        message.offset =
+            (size_t)i < origins ? pg_array_int(p->r, row, POP_ORIGINS, (size_t)i) : base + i;
+        if (pop_ids_count(&p->ids) == 1)
+            p->first_shown = message.offset;
+        p->last_shown = message.offset;
+        p->undecryptable = !unpack_message(p, row, &frame, base + i, &message);
     }
 }
 
@@ -176,6 +182,10 @@ static void pop_register(struct unpacking *p, int row)
                   call->request->uses_board && pg_get_int4(p->r, row, POP_ATTEMPT) == 1 &&
                   pg_get_bytes(p->r, row, POP_BLOB).n < GRANT_MOST_BYTES,
     };
+    if (!pg_is_null(p->r, row, POP_ORIGINS)) {
+        batch.first_origin = p->first_shown;
+        batch.origins_end = p->last_shown + 1;
+    }
     for (size_t i = 0; i < count; i++)
         batch.offsets_checksum +=
             txn_hash_at(&hashes[i], batch.batch_end - (int64_t)(count - 1 - i));

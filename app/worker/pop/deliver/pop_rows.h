@@ -30,12 +30,15 @@ enum {
     POP_LAST_ERROR,  /* NULL unless the message comes back from its row of log_jobs */
     POP_EXPIRIES,    /* of pop_expiries_v1; NULL for a first delivery */
     POP_RETRY_ERROR, /* of pop_retry_error_v1; NULL for a first delivery */
+    POP_ORIGINS,     /* of filter_origins_v1 from POP_BASE on; NULL outside a hidden queue */
 };
 #define POP_RETURN_COLUMNS(group)                                                                  \
     "last_error, case when attempt > 1 then queen.pop_expiries_v1(partition_id, " group            \
     ", case when last_error is not null then batch_end end) end,"                                  \
     " case when attempt > 1 and last_error is null"                                                \
-    " then queen.pop_retry_error_v1(partition_id, " group ") end"
+    " then queen.pop_retry_error_v1(partition_id, " group ") end,"                                 \
+    " case when queen.name_is_filter_v1(queue)"                                                    \
+    " then queen.filter_origins_v1(partition_id, base_offset) end"
 #define POP_COLUMNS(group)                                                                         \
     "claim, queue, partition_id, partition, batch_end, lease_seconds, attempt, base_offset,"       \
     " start_idx, take, created_at, blob, retry_after_ms, conflation, conflated, held,"             \
@@ -48,7 +51,7 @@ enum {
     " take, created_at, blob, " retry_ms ", false, null::int, false, null::int, null::int,"        \
     " false, " return_columns ", more"
 #define POP_SERVED_COLUMNS POP_SERVED_COLUMNS_WITH("null::int", POP_RETURN_COLUMNS("$3[rank]"))
-enum { POP_MORE = POP_RETRY_ERROR + 1 };
+enum { POP_MORE = POP_ORIGINS + 1 };
 
 /* The rows of a call follow each other. Those of call i begin at `first` and end before the
  * row that this returns. r may be NULL. */

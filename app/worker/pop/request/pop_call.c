@@ -197,7 +197,7 @@ static void call_end_refused(struct pop_call *call, enum pop_outcome outcome)
 {
     if (call->wait.set != NULL)
         pop_wake_attempt_cancelled(call->wait.set);
-    call_end(call, (struct pop_result){.outcome = outcome});
+    call_end(call, (struct pop_result){.outcome = outcome, .request = call->request});
 }
 
 /* An attempt has found nothing */
@@ -505,8 +505,8 @@ static void on_claimed(struct pop_call *call, struct pop_claim claim)
     case CLAIM_NO_QUEUE:
         call_end_refused(call, POP_NO_QUEUE);
         break;
-    case CLAIM_FILTERED:
-        call_end_refused(call, POP_FILTERED);
+    case CLAIM_MOVED:
+        call_end_refused(call, POP_MOVED);
         break;
     case CLAIM_DENIED:
         call_end_refused(call, POP_DENIED);

@@ -83,10 +83,7 @@ static void next_start_final(struct pop_next *next)
     const struct pop_params params = next->params;
     if (params.kind == POP_OF_LIST)
         next->params = pop_params_for_answer(next->r, &params);
-    if (pop_filter_applies(next->w, &params))
-        pop_filter_start(next->w, next->r, &params, &next->caller);
-    else
-        pop_call_start(next->w, next->r, &params, &next->caller);
+    pop_filter_start(next->w, next->r, &params, &next->caller);
 }
 
 static void next_continue(struct pop_next *next)
@@ -116,12 +113,12 @@ static void next_message(struct pop_caller *caller, const struct pop_message *me
 static void next_done(struct pop_caller *caller, const struct pop_result *result)
 {
     struct pop_next *next = TABLE_OWNER(caller, struct pop_next, caller);
-    if (pop_filter_is_needed(&next->params, result)) {
+    if (result->outcome == POP_MOVED) {
         if (next->stage == NEXT_EARLY) {
             next->stage = NEXT_UNSTARTED;
             next_continue(next);
         } else {
-            pop_filter_start(next->w, next->r, &next->params, caller);
+            pop_filter_repeat(next->w, next->r, &next->params, result, caller);
         }
         return;
     }

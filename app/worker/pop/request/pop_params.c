@@ -437,7 +437,13 @@ struct pop_params pop_params_for_answer(struct request *r, const struct pop_para
     *first = p->queues[0];
     first->queue = arena_copy(arena, first->queue);
     first->group = arena_copy(arena, first->group);
-    return (struct pop_params){.kind = p->kind, .queues = first, .count = 1, .frames = p->frames};
+    struct pop_params kept = *p;
+    kept.queues = first;
+    kept.count = 1;
+    kept.from = arena_copy(arena, p->from);
+    kept.consumer = arena_copy(arena, p->consumer);
+    kept.acked_lease = arena_copy(arena, p->acked_lease);
+    return kept;
 }
 
 static bool pop_read_next(struct json_value next, struct arena *arena, struct reading *in,

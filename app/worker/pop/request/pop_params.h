@@ -27,7 +27,7 @@ struct pop_refusal {
                                         struct slice group, struct pop_params *p,
                                         struct pop_refusal *refusal);
 
-/* What the answer needs of p, for as long as the request lives: its kind and its first entry. */
+/* A copy of p that lives as long as the request. Of a list, it has only the first entry. */
 struct pop_params pop_params_for_answer(struct request *r, const struct pop_params *p);
 
 #endif

@@ -186,11 +186,6 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         *refusal = (struct pop_refusal){.status = 404, .code = TASK_NO_QUEUE_CODE};
         (void)err_set(&refusal->err, TASK_NO_QUEUE_TEXT);
         break;
-    case POP_FILTERED:
-        *refusal = (struct pop_refusal){.status = 400, .code = "bad_request"};
-        (void)err_set(&refusal->err,
-                      "queues: a filtered group cannot pop in a list; pop its queue by name");
-        break;
     case POP_DENIED:
         *refusal = (struct pop_refusal){.status = 403, .code = SCOPE_DENIED};
         (void)err_set(&refusal->err,
@@ -202,6 +197,7 @@ int pop_render_result(struct pop_rendering *p, struct request *r, const struct p
         *refusal = (struct pop_refusal){.status = 400, .code = result->code};
         (void)err_set(&refusal->err, "%s", result->error);
         break;
+    case POP_MOVED: /* its callers repeat it */
     case POP_UNAVAILABLE:
         *refusal = (struct pop_refusal){.status = 503, .code = "timeout", .retry_after = "1"};
         (void)err_set(&refusal->err, "timeout: the database is not available");

@@ -36,6 +36,9 @@ static void entry_set_sizes(struct pop_entry *e, const struct pop_queue_params *
     e->partitions = no_partitions ? POP_DEFAULT_PARTITIONS : (int32_t)q->partitions;
     e->retry_width = !q->batch_retries ? 1 : e->partitions < e->batch ? e->partitions : e->batch;
     e->one_in_order = q->one_in_order;
+    e->batch_retries = q->batch_retries;
+    e->asked_batch = no_batch ? 0 : e->batch;
+    e->asked_partitions = no_partitions ? 0 : e->partitions;
     e->default_batch = p->autopilot && no_batch;
     e->lacks_partitions = q->batch > 1 && no_partitions;
     int32_t width = no_partitions ? e->batch : e->partitions;
@@ -115,6 +118,7 @@ void pop_request_copy(struct pop_request *request, const struct worker *w,
     request->of_ack = p->of_ack;
     request->must_exist = p->must_exist;
     request->of_sqs = p->of_sqs;
+    request->has_looked = p->has_looked;
     request->conflation = p->conflation;
     request->mode = p->mode;
     request->tenant = admission_tenant(client);
@@ -132,4 +136,22 @@ void pop_request_copy(struct pop_request *request, const struct worker *w,
     request->single = p->count == 1 && p->kind != POP_OF_LABELS;
     request->trusts_board = p->wait || (p->of_ack && p->kind == POP_OF_LIST);
     request->uses_board = request_uses_board(request, w);
+}
+
+void pop_request_recall(const struct pop_request *request, struct arena *arena,
+                        struct pop_params *p)
+{
+    p->count = request->count;
+    p->queues = arena_zarray(arena, p->count, sizeof *p->queues);
+    for (size_t i = 0; i < p->count; i++) {
+        const struct pop_entry *e = &request->entries[i];
+        p->queues[i] = (struct pop_queue_params){
+            .queue = e->queue,
+            .group = e->group,
+            .batch = e->asked_batch > 0 ? e->asked_batch : POP_LEFT_OUT,
+            .partitions = e->asked_partitions > 0 ? e->asked_partitions : POP_LEFT_OUT,
+            .lease_seconds = e->lease_seconds,
+            .batch_retries = e->batch_retries,
+            .one_in_order = e->one_in_order};
+    }
 }

@@ -16,4 +16,8 @@ void pop_request_copy(struct pop_request *request, const struct worker *w,
 /* Who will hold the leases of such a pop. The name is borrowed from the arguments. */
 struct holder pop_request_holder(const struct request *client, const struct pop_params *p);
 
+/* Gives the params the request's entries again. Their names stay the request's. */
+void pop_request_recall(const struct pop_request *request, struct arena *arena,
+                        struct pop_params *p);
+
 #endif

@@ -5,7 +5,6 @@
 #include "worker/access/block_guard.h"
 #include "worker/admission/admission.h"
 #include "worker/admission/answer_room.h"
-#include "worker/pop/request/pop_call.h"
 #include "worker/pop/request/pop_filter.h"
 #include "worker/pop/request/pop_render.h"
 
@@ -41,8 +40,8 @@ static void route_done(struct pop_caller *caller, const struct pop_result *resul
 {
     struct pop_route *route = TABLE_OWNER(caller, struct pop_route, caller);
     struct pop_refusal refusal;
-    if (pop_filter_is_needed(&route->params, result)) {
-        pop_filter_start(route->w, route->r, &route->params, caller);
+    if (result->outcome == POP_MOVED) {
+        pop_filter_repeat(route->w, route->r, &route->params, result, caller);
         return;
     }
     enum block block = block_guard_judge(route->w, route->r, true);
@@ -77,10 +76,7 @@ static void route_handle(const struct route_call *c, enum pop_kind kind)
         route_refuse(c->r, &refusal);
     } else if (request_input_accept(c->r) && (!params.wait || admission_poll(c->r))) {
         route->params = pop_params_for_answer(c->r, &params);
-        if (pop_filter_applies(c->w, &params))
-            pop_filter_start(c->w, c->r, &params, &route->caller);
-        else
-            pop_call_start(c->w, c->r, &params, &route->caller);
+        pop_filter_start(c->w, c->r, &params, &route->caller);
     }
     arena_free(&scratch);
 }

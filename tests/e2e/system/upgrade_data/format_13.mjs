@@ -19,6 +19,27 @@ export const FORMAT_13 = {
         };
     },
 
+    async 'a filtered group that has popped by namespace, with a dead letter, a trace and a receipt'() {
+        const queue = 'filtered.labelled', group = () => new FilteredGroup(queen, queue), wait = { wait: true, timeout: WAIT.waitMs };
+        const byNamespace = async () => (await queen.popDiscover({ namespace: 'sieved', consumerGroup: 'g', subscriptionMode: 'all', autoAck: true })).json.messages;
+        const once = (partitionId, offset) => queen.instance.psql(`select queen.once('${partitionId}', ${offset}, 'g', 'y2')`);
+        await queen.configure(queue, { namespace: 'sieved' });
+        await group().push(['n0', 'n1', 'y2', 'y3']);
+        const batch = await group().take(['y2'], { ...wait, subscriptionMode: 'all', batch: 1 }), [{ partitionId, offset }] = batch.messages;
+        await queen.post('/api/v1/traces', { partitionId, transactionId: 'y2', consumerGroup: 'g', data: {} });
+        await once(partitionId, offset);
+        await batch.ack([['y2', 'dlq']]);
+        await byNamespace();
+        return async () => {
+            const [letter] = await deadLetters(queue);
+            assert.deepEqual([letter.offset, letter.partitionId], [2, (await get(`/api/v1/resources/queues/${queue}`)).partitions[0].id]);
+            assert.deepEqual([(await get(`/api/v1/traces/${partitionId}/y2`)).traces.length, await once(partitionId, 2)], [1, 'f']);
+            await group().push(['n4', 'y5']);
+            assert.deepEqual((await byNamespace()).at(-1).offset, 5);
+            assert.equal((await get(`/api/v1/resources/queues/${queue}/depth`)).pending, 0);
+        };
+    },
+
     async 'a message that is set aside ahead of its cursor, and one that was dropped'() {
         const queue = 'set.aside';
         await queen.configure(queue, { retryLimit: 0, deadLetterQueue: false, dlqAfterMaxRetries: false });
