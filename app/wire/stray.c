@@ -117,9 +117,9 @@ static bool is_empty(struct json_value value)
 /* Programs ack or forward a delivered message whole, so these members say nothing to the route. */
 static bool is_member_of_message(struct json_value object, struct slice name)
 {
-    static const char *const members[] = {"id",      "queue",      "partition",     "offset",
-                                          "leaseId", "traceId",    "consumerGroup", "headers",
-                                          "data",    "partitionId"};
+    static const char *const members[] = {"id",      "queue",       "partition",     "offset",
+                                          "leaseId", "traceId",     "consumerGroup", "headers",
+                                          "data",    "partitionId", "position"};
     struct json_value id, partition_id;
     const struct json_field address[] = {{"transactionId", &id}, {"partitionId", &partition_id}};
     if (object.raw.p != search.last_object) { /* which keeps the cost linear */

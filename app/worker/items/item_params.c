@@ -115,13 +115,15 @@ bool push_condition_read(struct arena *arena, const struct push_condition_member
            err_set(err, "expectedOffset cannot be combined with delaySeconds, deliverAt or flow");
 }
 
-/* Whether the item is a message as a pop gave it, whose partitionId only tells where it was. */
+/* Whether the item is a message as a read gave it, whose partitionId only tells where it was. The
+ * feed gives a position, and the other reads with a partitionId give createdAt. */
 static bool item_is_forwarded(struct json_iter at)
 {
-    struct json_value object, created_at;
-    return json_next(&at, &object) &&
-           json_pick(object, &(struct json_field){"createdAt", &created_at}, 1, NULL) &&
-           json_present(created_at);
+    struct json_value object, created_at, position, ts;
+    const struct json_field marks[] = {
+        {"createdAt", &created_at}, {"position", &position}, {"ts", &ts}};
+    return json_next(&at, &object) && json_pick(object, JSON_FIELDS(marks), NULL) &&
+           (json_present(created_at) || (json_present(position) && json_present(ts)));
 }
 
 /* A sink with a payload can be stored without its link, so a wrong link only gets a warning. */
