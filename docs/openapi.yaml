@@ -4784,8 +4784,8 @@ paths:
       operationId: readFeed
       summary: Read the stored messages of all queues in one order
       description: >-
-        A page has whole positions, even beyond its limits. An unknown field is a 400. A position over 2^20 beyond the newest is a
-        503 `feed_position_ahead`. A read from now is a 503 `feed_catching_up` while many older messages lack a position.
+        A page has whole positions, even beyond its limits. An unknown field is a 400. So is a position that the feed has not given,
+        but one over 2^20 beyond the newest is a 503 `feed_position_ahead`. A read from now is a 503 `feed_catching_up` while many older messages lack a position.
       tags: [Reads without a lease]
       x-access: read
       requestBody:
@@ -4796,8 +4796,9 @@ paths:
               additionalProperties: false
               properties:
                 from:
-                  description: The first position. The default is now.
+                  description: The first position. The default is now, or earliest with since.
                   anyOf: [{type: integer, format: int64, minimum: 0}, {type: string, pattern: '^(earliest|now|[0-9]{1,18})$'}]
+                previousTs: {type: string, format: date-time, description: 'The ts of the last entry that you have read before from, with its microseconds. If the feed has lost that entry, the answer is a 409 HISTORY_CHANGED.'}
                 since: {$ref: '#/components/schemas/Time', description: Leaves out the entries with an earlier ts.}
                 queues: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/Name'}, description: A name may have * and ?.}
                 namespace: {$ref: '#/components/schemas/Name'}
@@ -4825,7 +4826,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [entries, next, applied, caughtUp, resolvedTs]
+                required: [entries, mayHaveLost, next, applied, caughtUp, resolvedTs]
                 properties:
                   entries:
                     type: array
@@ -4847,10 +4848,12 @@ paths:
                         producerSub: {type: string}
                         headers: {type: object}
                         replayOf: {type: object}
+                  mayHaveLost: {type: array, items: {type: string}, description: The queues that may have lost messages in the range of this page. * stands for any queue.}
                   next: {type: integer, description: Send it as from in the next call.}
                   applied: {type: integer, description: The newest position.}
                   caughtUp: {type: boolean, description: Every push that was answered before the call lies before next.}
                   resolvedTs: {type: string, format: date-time, description: Every entry from next on has a later ts.}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/ephemeral/push:
     post:

@@ -1257,7 +1257,18 @@ create table queen.feed_states (
     walk_queue_id uuid,                          -- with the next column, where the walk goes on; NULL = there is none
     walk_partition_id uuid,
     backlog_from timestamptz,                    -- no head_at of its backlog is lower; NULL = that is empty
+    server jsonb,                                -- feed_server_v1 at the last step
+    cuts_from xid8,                              -- no row of feed_cuts has a lower writer; NULL = unknown
     primary key (tenant, generation)
+);
+
+-- Positions that a feed has skipped, because lost commits may have given them.
+create table queen.feed_gaps (
+    tenant uuid not null,
+    before_position bigint not null,
+    after_position bigint not null,  -- 0 = the feed begins with this gap
+    after_ts timestamptz not null,   -- resolved_at before the gap
+    primary key (tenant, before_position)
 );
 
 -- A segment's position in a feed.
@@ -1285,10 +1296,26 @@ create index feed_backlog_order on feed_backlog (tenant, head_at);
 -- Deleted messages whose entries the keeper has yet to delete. Rows may repeat.
 create table queen.feed_cuts (
     tenant uuid not null,
-    partition_id uuid not null,
-    before_offset bigint not null
+    partition_id uuid,  -- NULL, like both offsets = the whole queue
+    before_offset bigint,
+    from_offset bigint,
+    queue text,         -- its plain name
+    namespace text,
+    writer xid8         -- the deleting transaction; NULL = feed_losses has the cut, or does not need it
 );
-create index feed_cuts_tenant on feed_cuts (tenant);
+create index feed_cuts_writer on feed_cuts (tenant, writer);
+
+-- The range of positions in which a queue has lost messages. The key ends with the tenant, so that a page searches by position.
+create table queen.feed_losses (
+    tenant uuid not null,
+    queue text not null,           -- its plain name; '' = any queue
+    namespace text not null,
+    first_position bigint not null,
+    last_position bigint not null,
+    last_ts timestamptz not null,  -- no lost message has a later one
+    primary key (queue, namespace, tenant)
+);
+create index feed_losses_order on feed_losses (tenant, last_position);
 
 -- A segment that is about to be numbered.
 create type queen.feed_segment as (
@@ -1379,7 +1406,8 @@ create index ephemeral_leases_due on ephemeral_leases (queue_id, consumer_group,
 -- A deleted queue whose partitions the keeper has yet to delete.
 create table queen.log_deleted_queues (
     queue_id uuid not null,
-    name text,  -- stored name; NULL = 1.0.0 or an earlier release deleted it
+    name text,            -- stored name; NULL = 1.0.0 or an earlier release deleted it
+    feed_namespace text,  -- its namespace; NULL = it was hidden from the feed, or 2.0.0 or older deleted it
     primary key (queue_id)
 );
 

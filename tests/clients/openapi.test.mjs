@@ -34,6 +34,8 @@ const BEYOND_SCHEMA = [
     'deliverAt: the limit is', 'delaySeconds must be a number up to',
     // The grammar of cron and of a header to search for, the names of zones, and values that only an earlier answer can supply
     '"cron', '"timezone', 'its name is empty', 'cursor is damaged', 'after is not the nextAfter', 'after must be the nextAfter',
+    // A reader's place in the feed
+    'which the feed has not given', 'previousTs needs a position', 'HISTORY_CHANGED',
     // The names and sizes of headers
     'nothing was changed: header ',
     // NUL at any depth of an unknown queue option

@@ -14,14 +14,16 @@
 enum {
     FEED_GAP_MS = 20,
     FEED_CATCH_UP_MS = 5000,   /* a read from now waits at least so long, if the feed is behind */
-    FEED_MOST_AHEAD = 1 << 20, /* positions */
+    FEED_MOST_AHEAD = 1 << 20, /* beyond so many positions, Queen MQ's libraries expect a 503 */
     SCAN_RECORDS = 100000,     /* of a page whose messages a condition judges */
 };
 
 PG_STATEMENT(step_statement, "feed_step",
-             "select last_position, resolved_at, is_behind from queen.feed_look_v1($1, $2)",
-             PG_UUID, PG_BOOL);
-enum { STEP_POSITION, STEP_RESOLVED_AT, STEP_IS_BEHIND };
+             "select last_position, resolved_at, is_behind, is_changed, is_unknown"
+             " from queen.feed_look_v1($1, $2) as look, queen.feed_reader_check_v1("
+             "$1, look.last_position, $3, nullif($4, '')::timestamptz)",
+             PG_UUID, PG_BOOL, PG_INT8, PG_TEXT);
+enum { STEP_POSITION, STEP_RESOLVED_AT, STEP_IS_BEHIND, STEP_IS_CHANGED, STEP_IS_UNKNOWN };
 
 /* Gives no rows if the entries would have more than $13 bytes. */
 PG_STATEMENT(page_statement, "feed_page",
@@ -57,6 +59,8 @@ static void step_build(struct pg_job *job, struct pg_params *params)
     read->has_room = !read->poll.call.w->storage.space.full;
     pg_param_uuid(params, scope_tenant(scope_of(read->poll.call.r)));
     pg_param_bool(params, read->has_room);
+    pg_param_int8(params, read->query.from);
+    pg_param_text(params, read->query.previous_ts);
 }
 
 static void page_build(struct pg_job *job, struct pg_params *params)
@@ -113,10 +117,12 @@ static int read_answer(struct feed_read *read, const PGresult *rows, struct buf 
     /* An unreadable message fails the call: a reader would move past a placeholder. */
     if (rows != NULL && !feed_page_write(poll->call.w, &read->query, rows, &page, body, &err))
         return answer_failure(body, 500, NULL, err.text);
+    BUF_PUT_LITERAL(body, "],\"mayHaveLost\":[");
+    int losses = rows != NULL ? feed_page_write_losses(rows, &page, body) : 0;
     bool is_at_end = page.upto >= read->last_position;
     bool is_caught_up = is_at_end && !read->is_behind;
     read->query.from = page.upto + 1;
-    if (page.records == 0 && !poll->last && !read->is_overtime) {
+    if (page.records == 0 && losses == 0 && !poll->last && !read->is_overtime) {
         if (!is_caught_up)
             poll->again_ms = is_at_end ? FEED_GAP_MS : 0;
         return 0;
@@ -155,6 +161,18 @@ static int read_catch_up(struct feed_read *read, struct buf *body)
                           "the feed is still numbering the stored messages; try again");
 }
 
+static int read_refuse_position(const struct feed_read *read, struct buf *body)
+{
+    struct err err;
+    (void)err_set(&err,
+                  "from is %" PRId64 ", which the feed has not given; the newest position is "
+                  "%" PRId64 ". Send the next of a page, \"earliest\" or \"now\"",
+                  read->query.from, read->last_position);
+    if (read->query.from - read->last_position > FEED_MOST_AHEAD)
+        return answer_failure(body, 503, "feed_position_ahead", err.text);
+    return answer_failure(body, 400, NULL, err.text);
+}
+
 static int step_render(struct long_poll *poll, const PGresult *result, struct buf *body)
 {
     struct feed_read *read = TABLE_OWNER(poll, struct feed_read, poll);
@@ -169,12 +187,10 @@ static int step_render(struct long_poll *poll, const PGresult *result, struct bu
         return read_catch_up(read, body);
     if (query->from == FEED_FROM_NOW)
         query->from = read->last_position + 1;
-    if (query->from - read->last_position > FEED_MOST_AHEAD) {
-        struct err err;
-        (void)err_set(&err, "from is %" PRId64 ", but the newest position is %" PRId64, query->from,
-                      read->last_position);
-        return answer_failure(body, 503, "feed_position_ahead", err.text);
-    }
+    if (pg_get_bool(result, 0, STEP_IS_CHANGED))
+        return answer_failure(body, 409, "HISTORY_CHANGED", "HISTORY_CHANGED");
+    if (pg_get_bool(result, 0, STEP_IS_UNKNOWN))
+        return read_refuse_position(read, body);
     if (query->from > read->last_position)
         return read_answer(read, NULL, body);
     poll->call.pg.job.statement = &page_statement;

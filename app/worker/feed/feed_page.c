@@ -92,6 +92,24 @@ static bool segment_judge(struct writer *writer)
     return true;
 }
 
+static bool row_is_loss(const PGresult *rows, int row)
+{
+    return pg_is_null(rows, row, ROW_BLOB) && !pg_is_null(rows, row, ROW_QUEUE);
+}
+
+int feed_page_write_losses(const PGresult *rows, const struct feed_page *page, struct buf *body)
+{
+    int count = 0;
+    for (int row = 0; row < PQntuples(rows) && row_is_loss(rows, row); row++) {
+        if (pg_get_int8(rows, row, ROW_POSITION) > page->upto)
+            continue;
+        if (count++ > 0)
+            buf_putc(body, ',');
+        json_write_string(body, pg_get_bytes(rows, row, ROW_QUEUE));
+    }
+    return count;
+}
+
 bool feed_page_write(struct worker *w, const struct feed_query *query, const PGresult *rows,
                      struct feed_page *page, struct buf *body, struct err *err)
 {
@@ -99,6 +117,8 @@ bool feed_page_write(struct worker *w, const struct feed_query *query, const PGr
         .w = w, .query = query, .rows = rows, .page = page, .body = body, .err = err};
     bool is_readable = true;
     for (; is_readable && writer.row < PQntuples(rows); writer.row++) {
+        if (row_is_loss(rows, writer.row))
+            continue;
         int64_t position = pg_get_int8(rows, writer.row, ROW_POSITION);
         bool has_segment = !pg_is_null(rows, writer.row, ROW_BLOB);
         bool is_full = page->records >= query->max_records || writer.bytes >= query->max_bytes;

@@ -19,4 +19,8 @@ struct feed_page {
                                    const PGresult *rows, struct feed_page *page, struct buf *body,
                                    struct err *err);
 
+/* Appends the names of the queues that may have lost messages up to the page's end, with commas
+ * between them. Returns their number. */
+int feed_page_write_losses(const PGresult *rows, const struct feed_page *page, struct buf *body);
+
 #endif

@@ -87,18 +87,39 @@ static void query_choose_wakers(struct request *r, struct feed_query *query)
             table_hash(scope_stored_name(scope_of(r), queues->at[i]), (struct slice){0});
 }
 
-static bool from_read(struct json_value value, struct arena *arena, int64_t *from, struct err *err)
+static bool from_read(struct json_value value, struct arena *arena, struct feed_query *query,
+                      struct err *err)
 {
+    int64_t *from = &query->from;
     struct slice word = value.type == JSON_STRING ? json_prose(value, arena) : (struct slice){0};
-    if (!json_present(value) || slice_is(word, "now")) {
+    if (!json_present(value)) {
+        *from = query->since.n > 0 ? FEED_FROM_EARLIEST : FEED_FROM_NOW;
+        return true;
+    }
+    if (slice_is(word, "now")) {
         *from = FEED_FROM_NOW;
         return true;
     }
     if (!slice_is(word, "earliest") && !json_field_range(value, "from", 0, INT64_MAX, from, err))
         return err_set(err, "from must be a position of 0 or more, \"earliest\" or \"now\"");
     if (*from == 0)
-        *from = 1;
+        *from = FEED_FROM_EARLIEST;
     return true;
+}
+
+static bool previous_read(struct json_value value, struct arena *arena, struct feed_query *query,
+                          struct err *err)
+{
+    if (!json_present(value))
+        return true;
+    if (query->from == FEED_FROM_NOW)
+        return err_set(err, "previousTs needs a position in from, because it is the ts of the "
+                            "last entry that you read before that position");
+    if (query->from == FEED_FROM_EARLIEST) {
+        input_ignore("previousTs has no entry before the earliest to check, so it was ignored");
+        return true;
+    }
+    return json_field_time(value, "previousTs", arena, &query->previous_ts, err);
 }
 
 static bool kinds_check(struct request *r, struct json_value list, struct err *err)
@@ -146,15 +167,15 @@ static bool body_read(struct request *r, struct feed_query *out, struct err *err
 {
     struct arena *arena = request_arena(r);
     struct json_value from, since, queues, namespace, partitions, where, kinds, shard;
-    struct json_value records, bytes, wait;
+    struct json_value records, bytes, wait, previous;
     const struct json_field fields[] = {
         {"from", &from},           {"since", &since},           {"queues", &queues},
         {"namespace", &namespace}, {"partitions", &partitions}, {"where", &where},
         {"kinds", &kinds},         {"shard", &shard},           {"maxRecords", &records},
-        {"maxBytes", &bytes},      {"maxWaitMs", &wait}};
+        {"maxBytes", &bytes},      {"maxWaitMs", &wait},        {"previousTs", &previous}};
     return json_field_optional_body(request_body(r), JSON_FIELDS(fields), err) &&
-           from_read(from, arena, &out->from, err) &&
            json_field_time(since, "since", arena, &out->since, err) &&
+           from_read(from, arena, out, err) && previous_read(previous, arena, out, err) &&
            names_read(r, queues, "queues", MAX_QUEUES, &out->queues, err) &&
            json_field_text(namespace, "namespace", arena, &out->namespace, err) &&
            (out->namespace.n == 0 || name_check("namespace", out->namespace, err) == 0) &&
@@ -185,6 +206,7 @@ int feed_query_read(struct request *r, struct feed_query *out, struct err *err)
     int status = names_admit(r, &out->queues, err);
     if (status != 0)
         return status;
+    out->previous_ts = request_retain(r, out->previous_ts);
     out->since = request_retain(r, out->since);
     out->namespace = request_retain(r, out->namespace);
     query_choose_wakers(r, out);

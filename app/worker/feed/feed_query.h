@@ -5,7 +5,7 @@
 #include "where/where.h"
 #include "worker/core/worker.h"
 
-enum { FEED_FROM_NOW = 0 };
+enum { FEED_FROM_NOW = 0, FEED_FROM_EARLIEST = 1 };
 
 /* An empty list admits all. */
 struct feed_names {
@@ -16,6 +16,7 @@ struct feed_names {
 /* It lives in the request's arena, and does not point into the body. */
 struct feed_query {
     int64_t from;                           /* a position, or FEED_FROM_NOW */
+    struct slice previous_ts;               /* of the reader's last entry; empty = not stated */
     struct slice since, namespace;          /* empty = any */
     struct feed_names queues, shard_queues; /* patterns for SQL's `like` */
     struct feed_names partitions;

@@ -17,7 +17,8 @@
 --             partition may be empty.
 --             Held jobs go first, because the end of the open ones would release them.
 -- Tables:     log_jobs (delete), queues (update), log_catalog, log_work (read), those of
---             log_clear_v1, filter_copies_clear_v1, log_cleanup_begin_v2 and queue_size_forget_v1
+--             log_clear_v1, filter_copies_clear_v1, log_cleanup_begin_v2, feed_cut_add_v1 and
+--             queue_size_forget_v1
 -- Locks, in order: those of flow_jobs_clear_v1;
 --             the queues row KEY SHARE, or FOR NO KEY UPDATE in the step with its job partition;
 --             log_partitions FOR NO KEY UPDATE ascending by id, those of log_clear_v1; or only the
@@ -86,6 +87,7 @@ begin
         update queen.queues
         set cleared_before = v_epoch, jobs_cleared_at = clock_timestamp()
         where queues.id = any (v_queues);
+        perform queen.feed_cut_add_v1(v_queue);
         perform queen.log_cleanup_begin_v2(unnest(v_queues), p_group => null);
         perform queen.retry_tallies_void_v1(log_groups.id)
         from queen.log_groups

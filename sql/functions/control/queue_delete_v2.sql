@@ -13,10 +13,11 @@
 --             small queue is left to log_deleted_purge_v1.
 -- Tables:     queues, log_groups, consumer_groups_metadata, log_timers, schedules (delete),
 --             queue_deletions (insert, delete), queue_changes (insert), those of
---             log_deleted_queue_v1 and log_deleted_attached_v1
+--             log_deleted_queue_v1, log_deleted_attached_v1 and feed_cut_add_v1
 -- Locks, in order: that of readers_turn_v1 for a reader or a source, its log_timers ascending by
 --             timer_key, its schedules by key, the queues row FOR UPDATE (no partition is created
---             meanwhile), those of readers_detach_v1, its log_groups, those of the two functions.
+--             meanwhile), those of readers_detach_v1, its log_groups, those of the first two
+--             functions.
 create or replace function queen.queue_delete_v2(
     p_queue text,
     p_subject bytea,
@@ -92,6 +93,8 @@ begin
         where d.queue_id = v_id
         returning d.messages
         into messages;
+    else
+        perform queen.feed_cut_add_v1(v_id);
     end if;
 end
 $$;

@@ -1,7 +1,8 @@
 -- feed_chunk_v1: the entries of a range of positions that the caller may see and a filter admits,
 -- in the feed's order.
 --
--- Parameters: p_filter  a NULL member admits all. Queues are patterns for `like`.
+-- Parameters: p_filter  a NULL member admits all. Queues are patterns for `like`. The caller
+--                       applies `since`.
 -- Tables:     feed_entries, log_partitions (read), those of feed_queue_v1 and log_cleared_v1
 -- Locks:      none
 create or replace function queen.feed_chunk_v1(
@@ -23,7 +24,6 @@ as $$
                 from queen.feed_entries stored
                 where stored.tenant = p_tenant
                   and stored.position between p_from and p_upto
-                  and (stored.ts < p_filter.since) is not true
                 offset 0 -- or the plan may read a whole index that is sorted for the grouping
             ) as found
             group by found.queue_id, found.partition_id

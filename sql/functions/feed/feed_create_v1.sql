@@ -5,14 +5,13 @@
 -- Tables:     feeds, feed_states (insert), pg_stat_activity (read)
 -- Locks:      none; the caller holds the feed's turn
 create or replace function queen.feed_create_v1(p_tenant uuid)
-returns queen.feed_states
+returns void
 language plpgsql
 as $$
 declare
     c_first_id constant uuid := '00000000-0000-0000-0000-000000000000';
     c_mark constant timestamptz := queen.feed_mark_v1();
     c_pids constant int[] := array(select writer.pid from queen.feed_writers_v1() as writer);
-    v_state queen.feed_states;
 begin
     insert into queen.feeds (tenant) values (p_tenant);
     insert into queen.feed_states (tenant, written_from, walk_queue_id, walk_partition_id)
@@ -23,9 +22,6 @@ begin
                         else activity.xact_start end)),
            c_first_id, c_first_id
     from pg_stat_activity activity
-    where activity.pid = any (c_pids)
-    returning *
-    into v_state;
-    return v_state;
+    where activity.pid = any (c_pids);
 end
 $$;

@@ -1,9 +1,10 @@
 -- feed_purge_v1: one bounded step of deleting the entries of deleted messages, in one tenant's
 -- feed.
 --
--- Returns:    entries and rows of feed_cuts deleted
--- Algorithm:  the turn comes after any step that has still seen those messages.
--- Tables:     feed_entries, feed_cuts (delete)
+-- Returns:    entries and rows of feed_cuts that it changed
+-- Algorithm:  the turn comes after any step that has still seen those messages. New cuts go first,
+--             because their entries tell the positions of their loss.
+-- Tables:     feed_entries, feed_cuts (delete), those of feed_losses_add_v1
 -- Locks:      that of feed_turn_v1
 create or replace function queen.feed_purge_v1(p_rows int)
 returns bigint
@@ -14,14 +15,21 @@ declare
     c_tenant constant uuid := (select cut.tenant from queen.feed_cuts cut limit 1);
     v_cut record;
     v_entries bigint;
-    v_total bigint := 0;
+    v_total bigint;
 begin
     if c_tenant is null then
         return 0;
     end if;
     perform queen.feed_turn_v1(c_tenant, p_waits => true);
+    perform queen.commit_durably_v1();
+    v_total := queen.feed_losses_add_v1(c_tenant, p_rows);
+    if v_total = p_rows then
+        return v_total;
+    end if;
     for v_cut in
-        select cut.ctid as place, cut.* from queen.feed_cuts cut where cut.tenant = c_tenant
+        select cut.ctid as place, cut.*
+        from queen.feed_cuts cut
+        where cut.tenant = c_tenant and cut.writer is null
     loop
         delete from queen.feed_entries
         where feed_entries.ctid = any (array(

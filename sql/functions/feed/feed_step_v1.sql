@@ -29,10 +29,11 @@ declare
 begin
     perform queen.feed_turn_v1(p_tenant, p_waits => true);
     perform queen.commit_durably_v1();
-    select * into v_before from queen.feed_state_v1(p_tenant);
-    if not found then
-        v_before := queen.feed_create_v1(p_tenant);
+    if not exists (select from queen.feeds where feeds.tenant = p_tenant) then
+        perform queen.feed_create_v1(p_tenant);
     end if;
+    perform queen.feed_losses_add_v1(p_tenant, p_rows); -- which first resumes the feed
+    select * into v_before from queen.feed_state_v1(p_tenant);
     v_state := queen.feed_walk_v1(v_before, p_rows);
 
     -- 1. Read the mark, then the open writers, then the segments in one snapshot.

@@ -14,7 +14,7 @@ begin
         raise exception 'partitions are deleted by log_partitions_drop_v1' using errcode = '40001';
     end if;
     perform queen.log_recount_add_v1(d.queue_id, d.id) from deleted d;
-    perform queen.feed_cut_add_v1(d.queue_id, d.id, d.last_offset + 1)
+    perform queen.feed_cut_add_v1(d.queue_id, d.id, d.log_start, d.last_offset + 1)
     from deleted d
     where d.log_start <= d.last_offset;
     return null;

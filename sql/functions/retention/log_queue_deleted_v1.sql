@@ -6,7 +6,8 @@ returns trigger
 language plpgsql
 as $$
 begin
-    insert into queen.log_deleted_queues (queue_id, name) values (old.id, old.name);
+    insert into queen.log_deleted_queues (queue_id, name, feed_namespace)
+    values (old.id, old.name, case when old.filter_of is null then old.namespace end);
     return null;
 end
 $$;

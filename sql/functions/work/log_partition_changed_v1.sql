@@ -23,7 +23,8 @@ begin
     end if;
     if old.log_start <> new.log_start then
         perform queen.log_recount_add_v1(new.queue_id, new.id);
-        perform queen.feed_cut_add_v1(new.queue_id, new.id, new.log_start);
+        perform queen.feed_cut_add_v1(new.queue_id, new.id, old.log_start, new.log_start)
+        where old.log_start <= old.last_offset;
     end if;
     if old.last_offset <> new.last_offset or old.log_start <> new.log_start then
         perform queen.log_work_hold_v1();

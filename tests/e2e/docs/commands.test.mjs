@@ -24,7 +24,7 @@ const RECIPES = fs.readdirSync(`${checkout}/docs/recipes`).map((file) => path.ba
 /* Every block of these pages by language, so that none can drop out of the test unnoticed. */
 const PAGES = {
     'README.md': { 'sh': 3, 'text': 1, 'console': 1, 'js': 1, '': 1 }, // tests/clients/packages.test.mjs runs its first job.
-    'docs/events.md': { sh: 17, text: 16 },
+    'docs/events.md': { sh: 18, text: 17 },
     'docs/queues.md': { sh: 9, text: 9 },
     'docs/recipes/README.md': { sh: 1 },
     'docs/recipes/delays-and-schedules.md': { sh: 4, text: 4 },

@@ -66,7 +66,7 @@ describe('while a step of the feed is running', () => {
             await until(async () => (await c.queen.servedCounters()).pop_parked === 1, 'the read waits without a connection');
             await release();
             const now = await waiting;
-            assert.deepEqual([now.entries, now.next, now.caughtUp], [[], 4, true]);
+            assert.deepEqual([now.entries, now.next, now.caughtUp], [[], page.next + 2, true]);
         });
     });
 });

@@ -22,11 +22,12 @@ describe('the feed', () => {
         const [message] = (await c.queen.take(queue, ['a', 'c'], { batch: 10 })).messages;
         assert.equal(idsOf(read.entries), 'a b c');
         assert.deepEqual(read.entries[0], {
-            kind: 'push', position: 1, queue, partition: 'P', partitionId: message.partitionId, offset: 0, id: message.id,
+            kind: 'push', position: read.applied - 2, queue, partition: 'P', partitionId: message.partitionId, offset: 0, id: message.id,
             transactionId: 'a', payload: { t: 'a' }, ts: message.createdAt, headers: { h: '1' },
         });
         assert.equal('headers' in read.entries[1], false);
-        assert.deepEqual([read.next, read.applied, read.caughtUp], [4, 3, true]);
+        assert.deepEqual([read.next, read.caughtUp, read.mayHaveLost], [read.applied + 1, true, []]);
+        assert.ok(Number.isSafeInteger(read.next));
         assert.match(read.resolvedTs, TIME);
         assert.ok(read.resolvedTs >= read.entries[2].ts);
     });
@@ -38,6 +39,18 @@ describe('the feed', () => {
         assert.deepEqual([now.entries, now.caughtUp, now.next], [[], true, now.applied + 1]);
         await c.queen.push(queue, ['new']);
         assert.equal(await ids({ from: String(now.next) }), 'new');
+    });
+
+    it('starts at a time that is sent alone', async () => {
+        const queues = [unique()];
+        for (const id of 'abc') await c.queen.push(queues[0], [id]);
+        const all = await page({ since: '2020-01-01', queues });
+        assert.equal(idsOf(all.entries), 'a b c');
+        assert.equal(idsOf((await page({ since: all.entries[1].ts, queues })).entries), 'b c');
+        for (const start of [{ since: '2020-01-01', from: 'now' }, { since: '2999-01-01' }, { since: null }]) {
+            const read = await page({ ...start, queues });
+            assert.deepEqual([read.entries, read.caughtUp], [[], true]);
+        }
     });
 
     it('gives a transaction one position, and a page whole positions', async () => {
@@ -75,7 +88,7 @@ describe('the feed', () => {
         }
     });
 
-    it('refuses wrong input, and a position far ahead', async () => {
+    it('refuses wrong input, and a position that it has not given', async () => {
         for (const [body, pattern] of [
             [{ from: -1 }, /from must be a position/], [{ from: 'latest' }, /from must be a position/], [{ colour: 1 }, /unknown field "colour"/],
             [{ queues: 'a' }, /queues/], [{ queues: [null] }, /queues/], [{ queues: Array(257).fill('a') }, /256/], [{ partitions: Array(1001).fill('a') }, /1000/],
@@ -88,8 +101,8 @@ describe('the feed', () => {
             assert.equal(answer.json.code, undefined);
         }
         const { applied } = await page({});
-        const ahead = await page({ from: applied + 2 ** 20 });
-        assert.deepEqual([ahead.entries, ahead.next], [[], applied + 2 ** 20]);
+        for (const from of [applied + 2, applied + 2 ** 20, 999])
+            assertError(await c.queen.post('/api/v1/feed', { from }), 400, new RegExp(`from is ${from}, which the feed has not given`));
         const far = await c.queen.post('/api/v1/feed', { from: applied + 2 ** 21 });
         assert.deepEqual([far.status, far.json.code], [503, 'feed_position_ahead']);
     });

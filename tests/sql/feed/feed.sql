@@ -43,7 +43,7 @@ select pg_temp.write(2, '{c}', '{1}'), pg_temp.write(2, '{a,b}', '{2,5}'), pg_te
        pg_temp.write(2, '{c}', '{6}'), pg_temp.write(2, '{c}', '{6}'), pg_temp.catch_up(2, 100) \g /dev/null
 select is(pg_temp.feed(2), 'c0 a0,a1,b0 c1,c2', 'a request has one position, and partitions keep their order');
 select pg_temp.write(2, '{d}', '{0}'), pg_temp.catch_up(2, 100) \g /dev/null
-select is((select count(distinct ts) from queen.feed_entries where position = 4 and ts > now()), 1::bigint, 'an old stamp gets a time after the resolved one');
+select is((select count(distinct ts) from queen.feed_entries where ts > now()), 1::bigint, 'an old stamp gets a time after the resolved one');
 
 -- The same history, numbered at once and in small steps.
 select setseed(0.5) \g /dev/null
@@ -53,7 +53,7 @@ select pg_temp.write(tenant, partitions, array_fill(n, '{3}')) from (select * fr
 select is(pg_temp.catch_up(3, 1000), 1, 'a short history takes one step');
 select cmp_ok(pg_temp.catch_up(4, 10), '>', 20, 'a long one takes many');
 select is(pg_temp.feed(4), pg_temp.feed(3), 'and gets the same positions');
-select is((select max(position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 150::bigint, 'one for each request');
+select is((select count(distinct position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 150::bigint, 'one for each request');
 select is((select count(*) from queen.feed_backlog), 0::bigint, 'and leaves no backlog');
 
 -- They were written long before the next step.
@@ -62,7 +62,7 @@ update queen.log_partitions set (last_write_at, last_created_at) = (select creat
 where name like 'new%';
 update queen.feed_states set written_from = now() - interval '1 hour' where tenant = pg_temp.tenant(4);
 select pg_temp.catch_up(4, 2) \g /dev/null
-select is((select max(position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 180::bigint, 'more changed partitions than a step takes are all found');
+select is((select count(distinct position) from queen.feed_entries where tenant = pg_temp.tenant(4)), 180::bigint, 'more changed partitions than a step takes are all found');
 
 -- The clock had shown a later time at the last step.
 update queen.feed_states set written_from = now() + interval '1 hour' where tenant = pg_temp.tenant(2);
@@ -97,9 +97,13 @@ begin
     return v_after - v_before;
 end $$;
 
-create function pg_temp.costs(p_tenant int, p_size int, out step bigint, out page bigint, out history_step bigint) language plpgsql as $$
+create function pg_temp.costs(p_tenant int, p_size int, out step bigint, out page bigint, out history_step bigint,
+    out page_since bigint, out reader_check bigint) language plpgsql as $$
 declare
     c_step constant text := format('select queen.feed_step_v1(%L, 20)', pg_temp.tenant(p_tenant));
+    c_page constant text := 'select count(*) from queen.feed_page_v1(%L, %s, %s, row(null, null, null, %L, null, null, null), 10, 9999)';
+    v_last bigint;
+    v_entry queen.feed_entries;
 begin
     -- Pushes would count as recent writes.
     with queue as (insert into queen.queues (name) values (pg_temp.queue(p_tenant)) returning id),
@@ -114,7 +118,11 @@ begin
     perform pg_temp.catch_up(p_tenant, 1000), pg_temp.write(p_tenant, '{p1,p2}');
     step := pg_temp.cost(c_step);
     perform set_config('queen.scope', pg_temp.tenant(p_tenant)::text, true);
-    page := pg_temp.cost(format('select count(*) from queen.feed_page_v1(%L, 50, 9999, null, 10, 9999)', pg_temp.tenant(p_tenant)));
+    select last_position into v_last from queen.feed_state_v1(pg_temp.tenant(p_tenant));
+    select * into v_entry from queen.feed_entries where tenant = pg_temp.tenant(p_tenant) order by position offset p_size limit 1;
+    page := pg_temp.cost(format(c_page, v_entry.tenant, v_entry.position, v_last, null));
+    page_since := pg_temp.cost(format(c_page, v_entry.tenant, 1, v_last, v_entry.ts));
+    reader_check := pg_temp.cost(format('select queen.feed_reader_check_v1(%L, %s, %s, %L)', v_entry.tenant, v_last, v_last, v_entry.ts));
     perform set_config('queen.scope', '', true);
 end $$;
 
@@ -125,6 +133,8 @@ create temp table large as select * from pg_temp.costs(6, 600);
 select diag(small::text || large::text) from small, large;
 select cmp_ok(large.step, '<=', small.step + 10, 'a step costs the same') from small, large;
 select cmp_ok(large.page, '<=', small.page + 10, 'so does a page') from small, large;
+select cmp_ok(large.page_since, '<=', small.page_since + 10, 'and one that starts at a time') from small, large;
+select cmp_ok(large.reader_check, '<=', small.reader_check + 10, 'and the check of a reader') from small, large;
 select cmp_ok(large.history_step, '<=', small.history_step + 30, 'and a step through the history') from small, large;
 select pg_temp.write(tenant, array['p' || n]) from generate_series(1, 30) as n, unnest('{5,6}'::int[]) as tenant \g /dev/null
 select is(pg_temp.catch_up(6, 2), pg_temp.catch_up(5, 2), 'and so do writes to more partitions than a step takes');

@@ -1,7 +1,8 @@
 // What 2.1.0 is the first to store.
 import assert from 'node:assert/strict';
+import { feedPage } from '../../../lib/feed.mjs';
 import { FilteredGroup } from '../../../lib/filters.mjs';
-import { get, queen, WAIT } from './client.mjs';
+import { get, post, queen, WAIT } from './client.mjs';
 
 export const FORMAT_14 = {
     async 'the replay of a filtered group whose message has no copy'() {
@@ -25,5 +26,12 @@ export const FORMAT_14 = {
             assert.deepEqual((await get('/api/v1/blocks')).blocks, blocks);
             assert.deepEqual((await get('/api/v1/system/suspensions')).suspensions.map((row) => row.tenant), [tenant]);
         };
+    },
+
+    async 'a loss in the feed'() {
+        const queue = 'fed-truncated', { next: from } = await feedPage(queen, {});
+        await queen.push(queue, ['a'], 'p');
+        await post(`/api/v1/queues/${queue}/truncate`, { partition: 'p', beforeOffset: 1, force: true });
+        return async () => assert.deepEqual((await feedPage(queen, { from, queues: [queue] })).mayHaveLost, [queue]);
     },
 };
