@@ -3,6 +3,7 @@
 #include "keeper/reader_batch.h"
 
 #include "base/name_limits.h"
+#include "base/table.h"
 #include "keeper/copy_id.h"
 #include "log/payload_parts.h"
 #include "log/spread.h"
@@ -39,6 +40,13 @@ enum {
     CLAIM_IS_FILTER,
 };
 
+enum {
+    /* The work of a turn: each message counts with its size, and again for each condition. */
+    TURN_BYTES = 16 << 20,
+    /* From this size on, a turn may end between two conditions of a message. */
+    LARGE_BYTES = TURN_BYTES / WHERE_MAX_CONDITIONS,
+};
+
 #define OBSTACLE_FULL       "full"
 #define OBSTACLE_NO_KEY     "no_key"
 #define OBSTACLE_UNREADABLE "unreadable"
@@ -48,6 +56,7 @@ struct rule {
     struct arena arena;
     int64_t until_epoch; /* 0 = they are the current ones */
     struct where where;
+    uint64_t condition_hash;
     struct field partition_by;
     bool is_valid, copies, counts, has_partition_by, keeps_partition;
     bool merges, extends_ids; /* dedupBy is transactionId, or message */
@@ -56,7 +65,10 @@ struct rule {
 struct judge {
     struct reader_batch *batch;
     struct cipher *cipher;
-    struct slice reader; /* its stored name */
+    int64_t group_id;
+    struct reader_verdicts *verdicts;
+    struct where_cost cost; /* of the turn so far */
+    struct slice reader;    /* its stored name */
     struct rule rule;
     bool dedups, encrypts;
     int32_t spread;
@@ -99,9 +111,9 @@ static bool rule_read(struct rule *rule, const PGresult *r, int row, struct err 
     if (rule->has_partition_by && !field_parse(pg_get_bytes(r, row, CLAIM_PARTITION_BY),
                                                &rule->arena, &rule->partition_by, err))
         return err_prefix(err, "partitionBy");
-    return where_parse_text(pg_get_bytes_or_empty(r, row, CLAIM_CONDITION), &rule->arena,
-                            &rule->where, err) ||
-           err_prefix(err, "where");
+    struct slice condition = pg_get_bytes_or_empty(r, row, CLAIM_CONDITION);
+    rule->condition_hash = table_hash(condition, (struct slice){0});
+    return where_parse_text(condition, &rule->arena, &rule->where, err) || err_prefix(err, "where");
 }
 
 /* Sets judge->rule to that of the segment in a row. Call it for each row in turn. */
@@ -200,7 +212,35 @@ static void judge_copy_for_group(struct judge *judge, const struct frame *frame,
     filter_runs_add(&judge->batch->runs, copy, judge->origin);
 }
 
-/* False if it cannot be judged or copied here. */
+static bool judge_has_work_left(const struct judge *judge)
+{
+    return judge->cost.bytes < TURN_BYTES;
+}
+
+static enum where_result judge_conditions(struct judge *judge, const struct frame *frame,
+                                          int64_t offset)
+{
+    const struct verdicts_key key = {.group_id = judge->group_id,
+                                     .condition_hash = judge->rule.condition_hash,
+                                     .partition_id = judge->origin.partition_id,
+                                     .message_id = frame->message_id,
+                                     .offset = offset};
+    size_t size = judge->message.data.n + judge->message.headers.n;
+    struct where_verdicts verdicts = {0};
+    judge->cost.limit = SIZE_MAX;
+    if (size >= LARGE_BYTES) {
+        verdicts = reader_verdicts_take(judge->verdicts, &key);
+        judge->cost.limit = TURN_BYTES;
+    }
+    enum where_result result =
+        where_judge(&judge->rule.where, &judge->message, &verdicts, &judge->cost, &judge->scratch);
+    if (result == WHERE_UNDECIDED)
+        reader_verdicts_keep(judge->verdicts, &key, verdicts);
+    judge->cost.bytes += size;
+    return result;
+}
+
+/* False if it cannot be judged or copied here, or in this turn. */
 static bool judge_message(struct judge *judge, const struct frame *frame, int64_t offset)
 {
     struct reader_batch *batch = judge->batch;
@@ -215,8 +255,9 @@ static bool judge_message(struct judge *judge, const struct frame *frame, int64_
     judge->message.headers = payload.attributes.headers;
     if (!judge_open(judge, &payload, offset))
         return false;
-    if (!where_holds(&judge->rule.where, &judge->message, &judge->scratch))
-        return true;
+    enum where_result result = judge_conditions(judge, frame, offset);
+    if (result != WHERE_HOLDS)
+        return result == WHERE_FAILS;
     if (judge->encrypts && judge->cipher == NULL) {
         (void)err_set(&cause, "a host lacks the key to encrypt the copy");
         return judge_stop(judge, OBSTACLE_NO_KEY, offset, &cause);
@@ -254,7 +295,7 @@ static bool judge_segment(struct judge *judge, const PGresult *r, int row,
     for (; offset <= last && segment_next(&frames, &frame); offset++) {
         if (offset < first)
             continue;
-        bool judged = judge_message(judge, &frame, offset);
+        bool judged = judge_has_work_left(judge) && judge_message(judge, &frame, offset);
         arena_free(&judge->scratch);
         if (!judged)
             return false;
@@ -280,8 +321,9 @@ static void batch_sort_acks(struct reader_batch *batch)
     }
 }
 
-void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
-                        struct segment_unpacker *unpacker, struct cipher *cipher)
+void reader_batch_judge(struct reader_batch *batch, const PGresult *claim, int64_t group_id,
+                        struct reader_verdicts *verdicts, struct segment_unpacker *unpacker,
+                        struct cipher *cipher)
 {
     int segments = PQntuples(claim) - 1;
     if (segments < 0) {
@@ -293,7 +335,8 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
     batch->reached = pg_get_int8(claim, segments, CLAIM_REACHED);
     batch->condition_version = pg_get_int4(claim, segments, CLAIM_CONDITION_VERSION);
     batch->acks = arena_zarray(&batch->copies.arena, (size_t)segments + 1, sizeof *batch->acks);
-    struct judge judge = {.batch = batch, .cipher = cipher};
+    struct judge judge = {
+        .batch = batch, .cipher = cipher, .group_id = group_id, .verdicts = verdicts};
     judge_read_reader(&judge, claim, segments);
     reader_ids_init(&batch->ids, &batch->copies, judge.room);
 
@@ -306,10 +349,13 @@ void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
             ack->partition_id = id;
             goes_on = !batch->is_full;
         }
+        if (!judge_has_work_left(&judge))
+            continue;
         judge_choose_rule(&judge, claim, row);
         goes_on =
             goes_on && judge.rule.is_valid && judge_segment(&judge, claim, row, unpacker, ack);
     }
+    batch->is_costly = !judge_has_work_left(&judge);
     arena_free(&judge.rule.arena);
     buf_free(&judge.plain);
     buf_free(&judge.stored);

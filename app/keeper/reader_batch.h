@@ -5,6 +5,7 @@
 
 #include "keeper/filter_runs.h"
 #include "keeper/reader_ids.h"
+#include "keeper/reader_verdicts.h"
 
 /* What reader_batch_judge() reads of reader_claim_v1. */
 #define READER_CLAIM_COLUMNS                                                                       \
@@ -31,6 +32,7 @@ struct reader_batch {
     int32_t condition_version; /* of the current condition */
     int32_t counted, matched;  /* messages that it has judged, and its matches */
     bool is_full;              /* the reader has no room for another copy */
+    bool is_costly;            /* it has used up the work of a turn */
     bool has_more;             /* another claim may get more at once */
     int64_t reached;           /* where the next claim goes on in the work list */
     /* Why some messages were not judged, as reader_obstacle_v1 takes it; NULL = all were. */
@@ -38,9 +40,11 @@ struct reader_batch {
     struct err detail;
 };
 
-/* Fills an empty batch from the result of a claim. cipher may be NULL. */
-void reader_batch_judge(struct reader_batch *batch, const PGresult *claim,
-                        struct segment_unpacker *unpacker, struct cipher *cipher);
+/* Fills an empty batch from the result of a claim for this place. It stops when the work of a turn
+ * is used up, but always judges a message or one of its conditions. cipher may be NULL. */
+void reader_batch_judge(struct reader_batch *batch, const PGresult *claim, int64_t group_id,
+                        struct reader_verdicts *verdicts, struct segment_unpacker *unpacker,
+                        struct cipher *cipher);
 
 /* Sets copies.views to the segments that have copies, and returns their number. */
 size_t reader_batch_view(struct reader_batch *batch);

@@ -1,7 +1,10 @@
-/* A round lists the places that are due, and gives each of them one claim. So a backlog delays
- * another reader, and the other work of the lane, by one batch at a time. A place that meets an
- * obstacle and makes no progress rests on this host, while other hosts may serve it. The rounds are
- * paced (pace.h). */
+/* A round lists the places that are due, and gives each of them one claim, whose work is bounded
+ * (reader_batch.h). So a backlog delays another reader, and the keeper's other work, by one batch
+ * at a time. After a turn that has reached the bound, the other readers of that source wait for the
+ * next round, where they come first.
+ *
+ * A place that meets an obstacle and makes no progress rests on this host, while other hosts may
+ * serve it. The rounds are paced (pace.h). */
 #include "keeper/readers.h"
 
 #include "base/clock.h"
@@ -32,6 +35,9 @@ struct place {
     int32_t budget;  /* messages of the next claim */
     int64_t byte_limit;
     uint64_t moved_ms, rests_until_ms;
+    uint64_t source_hash;
+    uint64_t last_turn; /* readers.turns after its last turn, or when it became due */
+    bool is_deferred;   /* to the next round */
 };
 
 struct readers {
@@ -40,7 +46,9 @@ struct readers {
     struct pg_periodic round;
     struct pace pace;
     struct segment_unpacker *unpacker;
-    struct place *places; /* those that were due at the round's start, ascending */
+    struct reader_verdicts verdicts;
+    uint64_t turns;
+    struct place *places; /* those that were due at the round's start, by last_turn */
     size_t place_count;
     size_t next;         /* the first of them that has not had its turn */
     struct place *place; /* the one whose turn it is */
@@ -186,10 +194,10 @@ static void commit_note_stored(struct readers *readers, const PGresult *r)
     hints_wake_stored(readers->hints, segments, readers->segment_count, r);
 }
 
-/* What a full reader cannot take was claimed in vain, so the claims follow its consumers' pace. */
+/* What a full reader or a costly turn cannot take was claimed in vain, so the claims shrink. */
 static void place_note_moved(struct place *place, const struct reader_batch *batch)
 {
-    int32_t budget = 2 * (batch->is_full ? batch->judged : place->budget);
+    int32_t budget = 2 * (batch->is_full || batch->is_costly ? batch->judged : place->budget);
     place->budget = budget < CLAIM_MESSAGES ? budget : CLAIM_MESSAGES;
     place->moved_ms = clock_mono_ms();
 }
@@ -292,6 +300,14 @@ static void claim_build(struct pg_job *job, struct pg_params *params)
     pg_param_int8(params, readers->place->reached);
 }
 
+static void readers_defer_source(struct readers *readers)
+{
+    for (size_t i = readers->next; i < readers->place_count; i++)
+        readers->places[i].is_deferred |=
+            readers->places[i].source_hash == readers->place->source_hash;
+    readers->woken = readers->left = true;
+}
+
 static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct readers *readers = readers_of(job);
@@ -300,8 +316,11 @@ static uint64_t claim_done(struct pg_job *job, const struct pg_outcome *outcome)
         return readers_fail(readers, outcome, "unreadable");
     if (outcome->status != PG_DONE)
         return FAILED_PAUSE_MS;
-    reader_batch_judge(batch, outcome->result, readers->unpacker, readers->keeper->cipher);
+    reader_batch_judge(batch, outcome->result, readers->place->group_id, &readers->verdicts,
+                       readers->unpacker, readers->keeper->cipher);
     readers->place->reached = batch->reached;
+    if (batch->is_costly)
+        readers_defer_source(readers);
     if (batch->acked_count > 0)
         return pg_periodic_continue(&readers->round,
                                     batch->runs.hidden.n > 0 ? &filter_step : &commit_step);
@@ -338,8 +357,9 @@ static uint64_t readers_next_turn(struct readers *readers)
     reader_batch_clear(&readers->batch);
     while (readers->next < readers->place_count) {
         readers->place = &readers->places[readers->next++];
-        if (readers->place->rests_until_ms > clock_mono_ms())
+        if (readers->place->is_deferred || readers->place->rests_until_ms > clock_mono_ms())
             continue;
+        readers->place->last_turn = ++readers->turns;
         struct uuid lease = uuid_v7();
         uuid_format(&lease, readers->lease);
         return pg_periodic_continue(&readers->round, &claim_step);
@@ -347,24 +367,43 @@ static uint64_t readers_next_turn(struct readers *readers)
     return readers_end_round(readers);
 }
 
+static int place_order_by_id(const void *a, const void *b)
+{
+    const struct place *first = a, *second = b;
+    return (first->group_id > second->group_id) - (first->group_id < second->group_id);
+}
+
+static int place_order_by_turn(const void *a, const void *b)
+{
+    const struct place *first = a, *second = b;
+    int order = (first->last_turn > second->last_turn) - (first->last_turn < second->last_turn);
+    return order != 0 ? order : place_order_by_id(a, b);
+}
+
 /* Replaces the list of places. Those that stay keep their state. */
 static void readers_list_places(struct readers *readers, const PGresult *r)
 {
     struct place *places = mem_alloc(((size_t)PQntuples(r) + 1) * sizeof *places);
     size_t count = 0, old = 0;
+    if (readers->place_count > 0)
+        qsort(readers->places, readers->place_count, sizeof *places, place_order_by_id);
     for (int row = 0; row < PQntuples(r); row++) {
-        sources_add(readers->keeper->shm,
-                    table_hash(pg_get_bytes(r, row, DUE_SOURCE), (struct slice){0}));
+        uint64_t source_hash = table_hash(pg_get_bytes(r, row, DUE_SOURCE), (struct slice){0});
+        sources_add(readers->keeper->shm, source_hash);
         if (!pg_get_bool(r, row, DUE_IS_DUE))
             continue;
         struct place place = {.group_id = pg_get_int8(r, row, DUE_GROUP_ID),
-                              .budget = CLAIM_MESSAGES};
+                              .budget = CLAIM_MESSAGES,
+                              .source_hash = source_hash,
+                              .last_turn = readers->turns};
         for (; old < readers->place_count && readers->places[old].group_id <= place.group_id; old++)
             if (readers->places[old].group_id == place.group_id)
                 place = readers->places[old];
         place.byte_limit = pg_get_int8(r, row, DUE_BYTE_LIMIT);
+        place.is_deferred = false;
         places[count++] = place;
     }
+    qsort(places, count, sizeof *places, place_order_by_turn);
     free(readers->places);
     readers->places = places;
     readers->place_count = count;
@@ -417,6 +456,7 @@ void readers_free(struct readers *readers)
     pg_periodic_stop(&readers->round);
     reader_batch_clear(&readers->batch);
     segment_unpacker_free(readers->unpacker);
+    reader_verdicts_free(&readers->verdicts);
     free(readers->places);
     free(readers);
 }

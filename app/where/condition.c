@@ -92,7 +92,15 @@ static bool condition_check_element(const struct condition *condition, enum json
     return type != JSON_OBJECT || err_set(err, "an array in a condition cannot hold an object");
 }
 
-static void operand_list_append(struct operand_list *list, struct operand *operand)
+struct operand operand_of(struct where_value value)
+{
+    struct operand operand = {.value = value};
+    if (value.type == JSON_NUMBER)
+        operand.number = decimal_read(value.text);
+    return operand;
+}
+
+void operand_list_append(struct operand_list *list, struct operand *operand)
 {
     if (list->count++ == 0)
         list->first = operand;
@@ -110,7 +118,7 @@ struct operand *condition_add_value(struct condition *condition, struct operand 
     if (!fits || !where_check_storable(text, err))
         return NULL;
     struct operand *operand = arena_alloc(arena, sizeof *operand);
-    *operand = (struct operand){.value = {value.type, arena_copy(arena, text)}};
+    *operand = operand_of((struct where_value){value.type, arena_copy(arena, text)});
     operand_list_append(array == NULL ? &condition->operands : &array->elements, operand);
     condition->value_count++;
     return operand;

@@ -2,6 +2,7 @@
 #ifndef WHERE_CONDITION_H
 #define WHERE_CONDITION_H
 
+#include "where/decimal.h"
 #include "where/where.h"
 
 enum condition_op {
@@ -23,9 +24,10 @@ struct operand_list {
     size_t count;
 };
 
-/* Never an object. An array has elements in place of a text. */
+/* A value that is ready for comparisons. An array has elements in place of a text. */
 struct operand {
     struct where_value value;
+    struct decimal number; /* if it is one */
     struct operand_list elements;
     struct operand *next; /* in its list */
 };
@@ -37,6 +39,11 @@ struct condition {
     size_t value_count;           /* the operands, and their elements at any depth */
     size_t most_operands;
 };
+
+/* It borrows the text. An array begins empty. */
+struct operand operand_of(struct where_value value);
+
+void operand_list_append(struct operand_list *list, struct operand *operand);
 
 /* Sets the operator, once the field is set. With `after_not`, it must be a word. */
 [[nodiscard]] bool condition_set_op(struct condition *condition, struct slice name, bool after_not,

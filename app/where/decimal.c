@@ -1,23 +1,8 @@
 /* Compares and rewrites numbers digit by digit, without floating point. */
 #include "where/decimal.h"
 
-#include <stdint.h>
-
 /* Far more than the digits of any text, so a difference of exponents beyond it decides alone. */
 #define EXPONENT_SATURATED (INT64_MAX / 32)
-
-struct exponent {
-    int sign;
-    struct slice digits;
-};
-
-/* The value is sign * 0.DIGITS * 10^(point + exponent). */
-struct decimal {
-    int sign;            /* 0 for zero */
-    struct slice digits; /* from the first to the last that is not 0; may include the '.' */
-    int64_t point;
-    struct exponent exponent;
-};
 
 /* p is at the 'e', or at the end. */
 static struct exponent exponent_read(const char *p, const char *end)
@@ -26,6 +11,8 @@ static struct exponent exponent_read(const char *p, const char *end)
         return (struct exponent){0};
     int sign = *++p == '-' ? -1 : 1;
     p += *p == '-' || *p == '+';
+    while (p < end && *p == '0')
+        p++;
     return (struct exponent){sign, {p, (size_t)(end - p)}};
 }
 
@@ -36,7 +23,8 @@ static int exponent_digit(struct exponent exponent, size_t place)
     return place > digits.n ? 0 : exponent.sign * (digits.p[digits.n - place] - '0');
 }
 
-/* a - b, exact up to EXPONENT_SATURATED, however large a and b are. */
+/* a - b, exact up to EXPONENT_SATURATED, however large a and b are. Without leading zeros, it gets
+ * there soon if one is much longer. */
 static int64_t exponent_difference(struct exponent a, struct exponent b)
 {
     int64_t difference = 0;
@@ -48,7 +36,7 @@ static int64_t exponent_difference(struct exponent a, struct exponent b)
     return difference;
 }
 
-static struct decimal decimal_read(struct slice text)
+struct decimal decimal_read(struct slice text)
 {
     const char *p = text.p, *end = text.p + text.n;
     const char *first = NULL, *last = NULL, *point = NULL;
@@ -84,15 +72,14 @@ static int digits_compare(struct slice a, struct slice b)
     return (i < a.n) - (j < b.n);
 }
 
-int decimal_compare(struct slice a, struct slice b)
+int decimal_compare(const struct decimal *a, const struct decimal *b)
 {
-    struct decimal left = decimal_read(a), right = decimal_read(b);
-    if (left.sign != right.sign)
-        return left.sign - right.sign;
-    int64_t scale = exponent_difference(left.exponent, right.exponent) + left.point - right.point;
+    if (a->sign != b->sign)
+        return a->sign - b->sign;
+    int64_t scale = exponent_difference(a->exponent, b->exponent) + a->point - b->point;
     if (scale != 0)
-        return scale > 0 ? left.sign : -left.sign;
-    return left.sign * digits_compare(left.digits, right.digits);
+        return scale > 0 ? a->sign : -a->sign;
+    return a->sign * digits_compare(a->digits, b->digits);
 }
 
 static char *zeros_put(char *to, int64_t count)

@@ -1,58 +1,57 @@
 /* Finds the value of a field in a message. */
 #include "where/decimal.h"
 #include "where/field.h"
+#include "where/walk.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum { INDEX_MAX_DIGITS = 9 }; /* no payload has more elements */
 
-static struct json_value object_member(struct json_value object, struct slice name,
-                                       struct arena *scratch)
+/* SIZE_MAX if the step is no index. */
+static size_t index_read(struct slice step)
 {
-    struct json_value found = {0}, key, value;
-    for (struct json_iter it = json_iterate(object); json_next_member(&it, &key, &value);)
-        if (where_string_is(key, name, scratch))
-            found = value;
-    return found;
-}
-
-static bool index_read(struct slice step, size_t *index)
-{
+    size_t index = 0;
     if (step.n > INDEX_MAX_DIGITS || (step.n > 1 && step.p[0] == '0'))
-        return false;
-    *index = 0;
+        return SIZE_MAX;
     for (size_t i = 0; i < step.n; i++) {
         if (step.p[i] < '0' || step.p[i] > '9')
-            return false;
-        *index = *index * 10 + (size_t)(step.p[i] - '0');
+            return SIZE_MAX;
+        index = index * 10 + (size_t)(step.p[i] - '0');
     }
-    return true;
+    return index;
 }
 
-static struct json_value array_element(struct json_value array, struct slice step)
+/* Passes the next value, and returns what the steps from `depth` on lead to within it. */
+static struct json_value steps_follow(const struct field *field, size_t depth, struct walk *walk,
+                                      struct arena *scratch)
 {
-    struct json_value element;
-    size_t index;
-    if (!index_read(step, &index))
-        return (struct json_value){0};
-    for (struct json_iter it = json_iterate(array); json_next(&it, &element); index--)
-        if (index == 0)
-            return element;
-    return (struct json_value){0};
+    struct json_value found = {0};
+    if (depth == field->step_count)
+        return walk_take(walk);
+    struct slice step = field->steps[depth];
+    bool is_object = walk_take_bracket(walk, '{');
+    if (!is_object && !walk_take_bracket(walk, '[')) {
+        walk_take(walk);
+        return found;
+    }
+    size_t wanted = is_object ? SIZE_MAX : index_read(step);
+    for (size_t index = 0; !walk_take_bracket(walk, is_object ? '}' : ']'); index++) {
+        if (is_object ? where_string_is(walk_take(walk), step, scratch) : index == wanted)
+            found = steps_follow(field, depth + 1, walk, scratch);
+        else
+            walk_take(walk);
+    }
+    return found;
 }
 
 static struct where_value path_follow(const struct field *field, struct slice json,
                                       struct arena *scratch)
 {
     struct json_value value = json_of_valid(json);
-    for (size_t i = 0; i < field->step_count; i++) {
-        if (value.type == JSON_OBJECT)
-            value = object_member(value, field->steps[i], scratch);
-        else if (value.type == JSON_ARRAY)
-            value = array_element(value, field->steps[i]);
-        else
-            return (struct where_value){0};
+    if (value.type != JSON_ABSENT && field->step_count > 0) {
+        struct walk walk = walk_of(value.raw);
+        value = steps_follow(field, 0, &walk, scratch);
     }
     return where_value_decode(value, scratch);
 }

@@ -55,8 +55,27 @@ struct where {
 /* Appends the text form that answers show; nothing for no condition. */
 void where_write(const struct where *where, struct buf *out);
 
-/* Uses `scratch` only to decode keys and strings with escapes. It may be freed after each call. */
+/* Each condition costs a few passes over the message, whatever its path and operands. `scratch`
+ * holds decoded keys and strings with escapes, and may be freed after each call. */
 bool where_holds(const struct where *where, const struct where_message *message,
                  struct arena *scratch);
+
+/* What is known of one message, with a bit for each condition. Zero-initialise to start. */
+struct where_verdicts {
+    unsigned known, held;
+};
+
+/* Each condition adds the size of the payload or the headers that it searches. */
+struct where_cost {
+    size_t bytes, limit;
+};
+
+enum where_result { WHERE_FAILS, WHERE_HOLDS, WHERE_UNDECIDED };
+
+/* where_holds() in steps: it begins no condition once the cost has reached its limit. If the result
+ * is undecided, a later call with the same verdicts goes on. */
+enum where_result where_judge(const struct where *where, const struct where_message *message,
+                              struct where_verdicts *verdicts, struct where_cost *cost,
+                              struct arena *scratch);
 
 #endif

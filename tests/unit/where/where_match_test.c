@@ -140,7 +140,8 @@ static void compares_numbers_exactly(void **)
             const char *a = rows[i / WIDTH][i % WIDTH], *b = rows[j / WIDTH][j % WIDTH];
             if (a == NULL || b == NULL)
                 continue;
-            int order = decimal_compare(slice_of(a), slice_of(b));
+            struct decimal left = decimal_read(slice_of(a)), right = decimal_read(slice_of(b));
+            int order = decimal_compare(&left, &right);
             if ((order < 0) != (i / WIDTH < j / WIDTH) || (order > 0) != (i / WIDTH > j / WIDTH))
                 fail_msg("%s against %s gave %d", a, b, order);
         }
