@@ -113,7 +113,8 @@ static bool rule_read(struct rule *rule, const PGresult *r, int row, struct err 
         return err_prefix(err, "partitionBy");
     struct slice condition = pg_get_bytes_or_empty(r, row, CLAIM_CONDITION);
     rule->condition_hash = table_hash(condition, (struct slice){0});
-    return where_parse_text(condition, &rule->arena, &rule->where, err) || err_prefix(err, "where");
+    return where_parse_stored(condition, &rule->arena, &rule->where, err) ||
+           err_prefix(err, "where");
 }
 
 /* Sets judge->rule to that of the segment in a row. Call it for each row in turn. */

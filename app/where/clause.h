@@ -19,7 +19,7 @@ struct clause {
 [[nodiscard]] struct clause *clause_begin(struct where *where, struct arena *arena,
                                           struct err *err);
 
-/* where_parse_text() into a `where` that has no condition yet. */
+/* where_parse_stored() into a `where` that has no condition yet. */
 [[nodiscard]] bool clause_parse_text(struct slice text, struct arena *arena, struct where *out,
                                      struct err *err);
 

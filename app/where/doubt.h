@@ -5,10 +5,7 @@
 
 #include "where/where.h"
 
-/* Whether a step looks like another language's syntax, or holds invisible characters. */
-bool doubt_step(struct slice step);
-
-/* Fails, with the likely spelling, if the field has such a step without quotes. */
+/* Fails if a step lacks the quotes that it needs (step.h). The error shows the quoted path. */
 [[nodiscard]] bool doubt_field(const struct field *field, struct err *err);
 
 /* Fails for such a field, and for text that is compared with another type. Text that is compared

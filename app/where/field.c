@@ -1,6 +1,7 @@
 /* Reads the name of a field. field_value.c finds its value in a message. */
 #include "where/field.h"
 
+#include "where/text_form.h"
 #include "wire/header_name.h"
 
 static const char *const root_names[] = {
@@ -77,18 +78,31 @@ static struct slice text_before_dot(struct slice text)
     return (struct slice){text.p, n};
 }
 
+/* The length of the quoted step that begins the text, which is decoded into `out`; 0 = none. */
+static size_t quoted_step_read(struct slice text, struct buf *out)
+{
+    if (text.n == 0 || (*text.p != '\'' && *text.p != '"'))
+        return 0;
+    size_t length = text_form_read_string(text, out);
+    return out->n > 0 && (length == text.n || text.p[length] == '.') ? length : 0;
+}
+
 bool field_parse(struct slice text, struct arena *arena, struct field *out, struct err *err)
 {
-    struct slice part = text_before_dot(text);
-    if (!field_begin(part, out, err))
-        return false;
-    for (size_t dot = part.n; dot < text.n; dot += 1 + part.n) {
+    struct buf quoted = {0};
+    size_t dot = text_before_dot(text).n;
+    bool is_valid = field_begin((struct slice){text.p, dot}, out, err);
+    while (is_valid && dot < text.n) {
         struct slice rest = {text.p + dot + 1, text.n - dot - 1};
-        part = out->root == FIELD_HEADERS ? rest : text_before_dot(rest);
-        if (!field_add_step(out, part, arena, err))
-            return false;
+        struct slice bare = out->root == FIELD_HEADERS ? rest : text_before_dot(rest);
+        size_t quoted_length = quoted_step_read(rest, &quoted);
+        is_valid = field_add_step(out, quoted_length > 0 ? buf_slice(&quoted) : bare, arena, err);
+        if (is_valid)
+            out->is_quoted[out->step_count - 1] = quoted_length > 0;
+        dot += 1 + (quoted_length > 0 ? quoted_length : bare.n);
     }
-    return field_end(out, err);
+    buf_free(&quoted);
+    return is_valid && field_end(out, err);
 }
 
 bool field_can_partition(const struct field *field)

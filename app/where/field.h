@@ -32,11 +32,11 @@ struct field {
     enum field_root root;
     size_t step_count;
     struct slice steps[FIELD_MAX_STEPS]; /* a header's name is one step */
-    bool is_quoted[FIELD_MAX_STEPS];     /* in the text form, so the step is meant literally */
+    bool is_quoted[FIELD_MAX_STEPS];     /* so the step is meant literally */
 };
 
-/* Reads a field in which only dots have a meaning: spaces and quotes are part of a step. The steps
- * are copied into the arena. */
+/* Reads a field that stands alone. A step is a quoted string, or else all up to the next dot. The
+ * steps are copied into the arena. */
 [[nodiscard]] bool field_parse(struct slice text, struct arena *arena, struct field *out,
                                struct err *err);
 

@@ -1,5 +1,6 @@
 /* Reads conditions from a JSON value. A string is left to parse_text.c. */
 #include "where/clause.h"
+#include "where/doubt.h"
 #include "where/text_form.h"
 #include "wire/json_field.h"
 #include "wire/word_list.h"
@@ -237,7 +238,8 @@ static bool where_read(struct json_value value, struct arena *arena, struct wher
     if (!json_present(value))
         return true;
     if (value.type == JSON_STRING)
-        return clause_parse_text(json_string_bytes(value, arena), arena, out, err);
+        return clause_parse_text(json_string_bytes(value, arena), arena, out, err) &&
+               text_form_check_length(out, err);
     if (value.type != JSON_ARRAY && value.type != JSON_OBJECT)
         return err_set(err, "expected text, a list of conditions or an object, found %s",
                        json_type_name(value.type));
@@ -261,5 +263,8 @@ bool where_parse_for_feed(struct json_value value, struct arena *arena, struct w
                           struct err *err)
 {
     *out = (struct where){.is_for_feed = true};
-    return where_read(value, arena, out, err);
+    bool is_valid = where_read(value, arena, out, err);
+    for (size_t i = 0; is_valid && i < out->count; i++)
+        is_valid = doubt_field(&out->conditions[i].field, err);
+    return is_valid;
 }

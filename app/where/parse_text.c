@@ -60,19 +60,11 @@ static bool word_take(struct parser *parser, const char *word)
 /* The result is valid until the next string is read. */
 static bool string_read(struct parser *parser, struct slice *out)
 {
-    const char quote[] = {*parser->p++, '\0'};
-    buf_clear(&parser->string);
-    for (;;) {
-        if (parser_take(parser, quote)) {
-            if (!parser_at(parser, quote))
-                break;
-        } else {
-            parser_take(parser, "\\");
-        }
-        if (parser->p == parser->end)
-            return err_set(parser->err, "the closing quote is missing");
-        buf_putc(&parser->string, *parser->p++);
-    }
+    struct slice rest = {parser->p, (size_t)(parser->end - parser->p)};
+    size_t length = text_form_read_string(rest, &parser->string);
+    if (length == 0)
+        return err_set(parser->err, "the closing quote is missing");
+    parser->p += length;
     *out = buf_slice(&parser->string);
     return true;
 }
@@ -248,13 +240,16 @@ bool clause_parse_text(struct slice text, struct arena *arena, struct where *out
     bool read = out->root != NULL && (!parser_next(&parser) ||
                                       err_set(err, "expected 'and', 'or' or the end of the text"));
     buf_free(&parser.string);
-    if (!read)
-        return err_prefix(err, "at character %zu", character_position(text.p, parser.token));
-    return text_form_check_length(out, err);
+    return read || err_prefix(err, "at character %zu", character_position(text.p, parser.token));
+}
+
+bool where_parse_stored(struct slice text, struct arena *arena, struct where *out, struct err *err)
+{
+    *out = (struct where){0};
+    return clause_parse_text(text, arena, out, err);
 }
 
 bool where_parse_text(struct slice text, struct arena *arena, struct where *out, struct err *err)
 {
-    *out = (struct where){0};
-    return clause_parse_text(text, arena, out, err);
+    return where_parse_stored(text, arena, out, err) && text_form_check_length(out, err);
 }

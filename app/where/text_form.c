@@ -1,8 +1,8 @@
-/* Writes conditions as text. */
+/* Writes conditions as text, and reads its quoted strings. */
 #include "where/text_form.h"
 
 #include "where/clause.h"
-#include "where/doubt.h"
+#include "where/step.h"
 
 bool text_form_is_bare(char byte)
 {
@@ -20,24 +20,30 @@ static void string_write(struct slice text, struct buf *out)
     buf_putc(out, '\'');
 }
 
-static bool step_is_bare(struct slice step)
+size_t text_form_read_string(struct slice text, struct buf *out)
 {
-    for (size_t i = 0; i < step.n; i++)
-        if (!text_form_is_bare(step.p[i]))
-            return false;
-    return true;
+    buf_clear(out);
+    for (size_t at = 1; at < text.n; at++) {
+        bool is_quote = text.p[at] == text.p[0], is_last = at + 1 == text.n;
+        if (is_quote && (is_last || text.p[at + 1] != text.p[0]))
+            return at + 1;
+        if (!is_last && (is_quote || text.p[at] == '\\'))
+            at++;
+        buf_putc(out, text.p[at]);
+    }
+    return 0;
 }
 
-static void field_write(const struct field *field, struct buf *out)
+void text_form_write_field(const struct field *field, struct buf *out)
 {
+    struct step_character odd;
     buf_put_slice(out, slice_of(field_root_name(field)));
     for (size_t i = 0; i < field->step_count; i++) {
         buf_putc(out, '.');
-        bool keeps_quotes = field->is_quoted[i] && doubt_step(field->steps[i]);
-        if (field->root == FIELD_HEADERS || (step_is_bare(field->steps[i]) && !keeps_quotes))
-            buf_put_slice(out, field->steps[i]);
-        else
+        if (field->root == FIELD_DATA && step_needs_quotes(field->steps[i], &odd))
             string_write(field->steps[i], out);
+        else
+            buf_put_slice(out, field->steps[i]);
     }
 }
 
@@ -60,7 +66,7 @@ static void operands_write(const struct operand_list *list, const char *opening,
 
 static void condition_write(const struct condition *condition, bool negated, struct buf *out)
 {
-    field_write(&condition->field, out);
+    text_form_write_field(&condition->field, out);
     buf_printf(out, " %s%s", negated ? "not " : "", condition_op_name(condition));
     if (condition->op == OP_IN)
         operands_write(&condition->operands, " (", ")", out);

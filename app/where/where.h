@@ -7,8 +7,7 @@
  *
  * In the text form, a string stands in single or double quotes. A doubled quote is the quote, a
  * backslash makes the next character literal, and a line break stands for itself. A step of a path
- * is quoted like a string if it has a space, a control character, a quote or one of \.,=!<>()[],
- * as in data.'unit price'.net. The fields of a list have no quoting (field.h).
+ * can be quoted like a string in both forms, as in data.'unit price'.net. step.h says when it must.
  *
  * Parsing what where_write() wrote gives the same conditions, and writing those gives the same
  * text. The text is valid UTF-8 without NUL. */
@@ -48,7 +47,11 @@ struct where {
 [[nodiscard]] bool where_parse_text(struct slice text, struct arena *arena, struct where *out,
                                     struct err *err);
 
-/* where_parse() that also knows the fields position and offset. */
+/* where_parse_text() without the limit on the length, which the quotes of an upgrade may exceed. */
+[[nodiscard]] bool where_parse_stored(struct slice text, struct arena *arena, struct where *out,
+                                      struct err *err);
+
+/* where_parse() that also knows the fields position and offset, and applies doubt_field(). */
 [[nodiscard]] bool where_parse_for_feed(struct json_value value, struct arena *arena,
                                         struct where *out, struct err *err);
 

@@ -1,5 +1,6 @@
 /* Fuzzes conditions. The input is their text or JSON, then optionally '|' and a payload. */
 #include "where/clause.h"
+#include "where/text_form.h"
 #include "wire/json_write.h"
 
 #include <assert.h>
@@ -27,18 +28,10 @@ static void operand_write(const struct operand *operand, struct buf *out)
         buf_put_slice(out, operand->value.text);
 }
 
-/* False if a step has a dot, which only the text form can quote. */
-static bool condition_write(const struct condition *condition, struct buf *out)
+static void condition_write(const struct condition *condition, struct buf *out)
 {
-    const struct field *field = &condition->field;
     struct buf name = {0};
-    bool fits = true;
-    buf_put_slice(&name, slice_of(field_root_name(field)));
-    for (const struct slice *step = field->steps; step < field->steps + field->step_count; step++) {
-        fits = fits && (field->root == FIELD_HEADERS || memchr(step->p, '.', step->n) == NULL);
-        buf_putc(&name, '.');
-        buf_put_slice(&name, *step);
-    }
+    text_form_write_field(&condition->field, &name);
     buf_putc(out, '[');
     json_write_string(out, buf_slice(&name));
     buf_free(&name);
@@ -50,27 +43,24 @@ static bool condition_write(const struct condition *condition, struct buf *out)
     else
         operand_write(condition->operands.first, out);
     buf_putc(out, ']');
-    return fits;
 }
 
-/* Writes the JSON form. Returns as condition_write(). */
-static bool clause_write(const struct clause *clause, struct buf *out)
+/* Writes the JSON form. */
+static void clause_write(const struct clause *clause, struct buf *out)
 {
-    bool fits;
     if (clause->negated)
         BUF_PUT_LITERAL(out, "{\"not\":");
     if (clause->kind == CLAUSE_CONDITION) {
-        fits = condition_write(clause->condition, out);
+        condition_write(clause->condition, out);
     } else {
         buf_printf(out, "{\"%s\":[", clause_kind_name(clause->kind));
-        fits = clause_write(clause->left, out);
+        clause_write(clause->left, out);
         buf_putc(out, ',');
-        fits = clause_write(clause->right, out) && fits;
+        clause_write(clause->right, out);
         BUF_PUT_LITERAL(out, "]}");
     }
     if (clause->negated)
         buf_putc(out, '}');
-    return fits;
 }
 
 static void check_same(const struct where *where, struct slice text, bool holds,
@@ -96,12 +86,12 @@ static void check_round_trips(const struct where *where, struct slice data, stru
     check_same(&again, buf_slice(&text), holds, &message, arena);
 
     buf_putc(&list, '[');
-    if (where->root == NULL || clause_write(where->root, &list)) {
-        buf_putc(&list, ']');
-        assert(json_validate(buf_slice(&list), &json, NULL));
-        assert(where_parse(json, arena, &again, NULL));
-        check_same(&again, buf_slice(&text), holds, &message, arena);
-    }
+    if (where->root != NULL)
+        clause_write(where->root, &list);
+    buf_putc(&list, ']');
+    assert(json_validate(buf_slice(&list), &json, NULL));
+    assert(where_parse(json, arena, &again, NULL));
+    check_same(&again, buf_slice(&text), holds, &message, arena);
     buf_free(&text);
     buf_free(&list);
 }

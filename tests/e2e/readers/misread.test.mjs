@@ -1,7 +1,8 @@
 // Paths and conditions that would not mean what their author thinks.
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { storeReaderOptions } from '../../lib/internals/readers.mjs';
+import { FilteredGroup, WHERE } from '../../lib/filters.mjs';
+import { storeConditionsAndUpgrade, storeReaderOptions } from '../../lib/internals/readers.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
 import { copies, idsByPartition, newQueue, pushEvents } from '../../lib/readers.mjs';
 
@@ -22,38 +23,26 @@ describe('a condition that may be misread', () => {
     }
     const refused = async (options) => refusal(await c.queen.post('/api/v1/configure', { queue: unique(), options: { from: source, ...options } }));
 
-    const SPELLINGS = [
-        ['data.items[0].sku', 'data.items.0.sku'],
-        ["data.order['a'][1]", 'data.order.a.1'],
-        ['data.items.*.sku', 'data.items.0.sku', /no wildcards/],
-        ['data.items[*].sku', 'data.items.0.sku', /no wildcards/],
-        ['data.items[].sku', 'data.items.0.sku', /no wildcards/],
-        ['data.items[-1]', 'data.items.0', /from the start/],
-        ['data.amount::int', 'data.amount', /no casts/],
-        ['data.name.lower()', 'data.name', /no functions/],
-        ["data.order->'customer'->>'id'", 'data.order.customer.id'],
-        ['data.$.total', 'data.total'],
-        ['data.order?.total', 'data.order.total'],
-        ["data.'total'", 'data.total'],
-        ['data.to\u200btal', 'data.total', /invisible character U\+200B/],
-        ['data.total ', 'data.total', /invisible character U\+0020/],
-    ];
+    const ODD_STEPS = ['id%2', '‘total’', '“total”', '`total`', 'a+b', 'a/b', 'a*2', 'a|b', '*', '#', '$', '-1', 'n-', 'amount::int', 'order?', 'a×b', 'a–b', '«a»', '＂a＂', '€', '👍', 'to\u200btal'];
+    const PLAIN_STEPS = ['größe', '名前', 'ユーザー', 'मूल्य', 'ราคา', 'السعر', 'цена', 'імʼя', 'e\u0301', 'µs', '𠮷', '_id', '$ref', '@type', 'a:b-c', '0'];
+    const ODD_IN_JSON = ['items[0]', 'lower()', 'order->id', 'unit price', 'total ', 'x>1']; // the text form cannot parse these
 
-    it('is refused with the right spelling of its path, in a list and in partitionBy', async () => {
-        for (const [path, meant, reason = /plain key/] of SPELLINGS)
-            for (const [option, value] of [['where', [[path, 'exists']]], ['partitionBy', path]]) {
-                const text = await refused({ [option]: value });
-                assert.ok(text.startsWith(option) && text.includes(`; write ${meant}`), `${path}: ${text}`);
-                assert.match(text, reason);
-            }
-    });
-
-    it('is refused in the text form, for one source, and in a queue file', async () => {
-        const where = 'data.n > 1 and data.amount::int > 5';
-        assert.match(await refused({ where }), /write data.amount\b/);
-        assert.match(await refused({ from: [{ queue: source, where }] }), /write data.amount\b/);
-        const file = { queues: { [unique()]: { options: { from: source, where } } } };
-        assert.match(refusal(await c.queen.post('/api/v1/apply', file)), /write data.amount\b/);
+    it('is refused with the way to quote its step, wherever a path is read', async () => {
+        for (const step of [...ODD_STEPS, ...ODD_IN_JSON]) {
+            const path = `data.a.${step}`;
+            for (const where of [[[path, 'exists']], ...ODD_STEPS.includes(step) ? [`data.n > 1 and ${path} = 0`] : []])
+                for (const text of [
+                    await refused({ where }),
+                    await refused({ from: [{ queue: source, where }] }),
+                    await refused({ partitionBy: path }),
+                    refusal(await c.queen.post('/api/v1/apply', { queues: { [unique()]: { options: { from: source, where } } } })),
+                    refusal(await c.queen.pop(source, { consumerGroup: 'g', where: typeof where === 'string' ? where : JSON.stringify(where) })),
+                    refusal(await c.queen.post('/api/v1/consumer-groups/g/subscription', { queue: source, where })),
+                    refusal(await c.queen.post('/api/v1/feed', { where })),
+                ])
+                    assert.ok(text.endsWith(`write data.a.'${step}'`), `${step}: ${text}`);
+        }
+        assert.match(await refused({ where: 'data.to\u200btal exists' }), /U\+200B/);
     });
 
     it('is refused if it is empty, and the filter stays', async () => {
@@ -71,6 +60,34 @@ describe('a condition that may be misread', () => {
     it('can name such a key in quotes, which the answer keeps', async () => {
         const where = "data.'items[0]'.'a::b' = 1 and data.'*' exists";
         assert.equal((await c.queen.configure(unique(), { from: source, where })).options.where, where);
+    });
+
+    it('can name such a key in quotes in JSON and in partitionBy too', async () => {
+        const from = await newQueue(c.queen), reader = unique();
+        const options = { from, where: [["data.'unit price'.net", '>', 1], ['data."a.b"', 'exists']], partitionBy: "data.'o''k/2'" };
+        assert.equal((await c.queen.configure(reader, options)).options.where, "data.'unit price'.net > 1 and data.'a.b' exists");
+        await pushEvents(c.queen, from, [1, 2].map((net) => [`${net}`, { 'unit price': { net }, 'a.b': 0, "o'k/2": 'x' }]));
+        assert.deepEqual(idsByPartition(await copies(c.queen, reader, from)), { x: ['2'] });
+    });
+
+    it('still fits if it was stored without quotes at the limit of its length', async () => {
+        const from = await newQueue(c.queen), reader = await newQueue(c.queen, { from });
+        await storeReaderOptions(c.instance, reader, { where: "data.a/b != '".padEnd(16383, 'x') + "'", partitionBy: "data.'tis" });
+        await pushEvents(c.queen, from, [['yes', { 'a/b': '', "'tis": 'x' }], ['no', {}]]);
+        assert.deepEqual(idsByPartition(await copies(c.queen, reader, from)), { x: ['yes'] });
+    });
+
+    it('gets its quotes in the upgrade, so that pops and exported files still match', async () => {
+        const rest = (odd) => `(data.x.${odd}.'a b' in (-1.5e+3, [2.5, 'data.a/b'], 'it''s .a/b \\\\') or not (headers.a.-b = '.%')) and data.headers.${odd} exists`;
+        for (const step of [...ODD_STEPS, ...PLAIN_STEPS]) {
+            const stored = rest(step), quoted = rest(`'${step}'`), shown = ODD_STEPS.includes(step) ? quoted : stored;
+            const { queue } = await FilteredGroup.start(c.queen), reader = await newQueue(c.queen, { from: [{ queue, where: WHERE }, source], where: WHERE });
+            await storeConditionsAndUpgrade(c.instance, [queue, reader], WHERE, stored);
+            await new FilteredGroup(c.queen, queue).take([], { where: quoted });
+            const { queues } = (await c.queen.get(`/api/v1/export?queue=${reader}`)).json;
+            assert.deepEqual([queues[reader].options.from, queues[reader].options.where], [[{ queue, where: shown }, source], shown]);
+            assert.deepEqual((await c.queen.post('/api/v1/apply', { queues })).json.changes, [], step);
+        }
     });
 
     it('keeps its literal meaning if it is stored, also through a change of another option', async () => {
@@ -92,5 +109,6 @@ describe('a condition that may be misread', () => {
         const where = "data.items.0.sku = 'a[0]' and data.$ref exists and data.@type exists and data.'unit price' > 1 and data.größe != 0"
             + " and data.a:b-c exists and headers.x.y != '0' and partition >= 'm'";
         assert.equal(await configure({ where, partitionBy: 'headers.x-customer' }), '');
+        assert.equal(await configure({ where: PLAIN_STEPS.map((step) => [`data.${step}`, 'exists']), partitionBy: 'data.名前' }), '');
     });
 });

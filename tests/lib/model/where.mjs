@@ -55,7 +55,10 @@ export function somePartitionField(rng) {
     return { root: 'data', steps: several(rng.chance(0.8) ? 1 : 2, () => rng.pick(KEYS)) };
 }
 
-export const fieldName = ({ root, steps }) => [root, ...steps].join('.');
+const quoted = (text) => `'${text.replace(/['\\]/g, '$&$&')}'`;
+const pathOf = ({ root, steps }, quote) => steps.map((step) => (root === 'data' && /[^\p{L}\p{N}]/u.test(step) ? quote(step) : step));
+
+export const fieldName = (field) => [field.root, ...pathOf(field, quoted)].join('.');
 
 function someCondition(rng) {
     const field = rng.chance(0.8) ? somePartitionField(rng) : { root: rng.pick(['queue', 'partition', 'transactionId', 'data']), steps: [] };
@@ -87,7 +90,7 @@ export function listForm(rng, conditions) {
 
 function writeText(conditions, style) {
     const write = ({ root, steps, op, values }) => {
-        const path = steps.map((step) => (root === 'data' && /[\s'"\\.,=!<>()[\]]/.test(step) ? style.quote(step) : step));
+        const path = pathOf({ root, steps }, style.quote);
         const operands = values.map((value) => (typeof value === 'string' ? style.quote(value) : value?.number ?? style.word(String(value))));
         return [[style.word(root), ...path].join('.'), style.op(op), ...(op === 'in' ? [style.list(operands)] : operands)].join(' ');
     };
@@ -110,7 +113,7 @@ export const shownForm = (conditions) => writeText(conditions, {
     word: (word) => word,
     op: (op) => op,
     list: (items) => `(${items.join(', ')})`,
-    quote: (text) => `'${text.replace(/['\\]/g, '$&$&')}'`,
+    quote: quoted,
 });
 
 /** JSON.parse, with each number as { number }. No generated payload has that key. */

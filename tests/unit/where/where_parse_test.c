@@ -164,8 +164,8 @@ static void written_text_keeps_random_keys_and_strings(void **)
         struct arena arena = {0};
         struct buf list = {0}, data = {0};
         unsigned seed = round, same_seed = round;
-        const char *key = random_json_string("", &same_seed, &arena);
-        const char *field = random_json_string("data.", &seed, &arena);
+        const char *key = random_json_string("k", &same_seed, &arena);
+        const char *field = random_json_string("data.k", &seed, &arena);
         const char *value = random_json_string("", &seed, &arena);
         buf_printf(&list, "[[%s,\"=\",%s],[%s,\"in\",[1,%s]]]", field, value, field, value);
         buf_printf(&data, "{%s:%s}", key, value);
