@@ -2707,7 +2707,7 @@ paths:
     post:
       operationId: setSubscription
       summary: Change the subscription time or the condition of a group
-      description: With `queue` and `where`, it changes the condition of a filtered group for later pushes. An empty one takes everything. A group without a filter gets 404.
+      description: With `queue` and `where`, it changes the condition of a filtered group for later pushes. With null or `[]`, the group takes everything. Blank text gets 400. A group without a filter gets 404.
       tags: [Consumer groups]
       x-access: read-write
       parameters:
@@ -2721,7 +2721,7 @@ paths:
               oneOf: [{required: [subscriptionTimestamp]}, {required: [queue, where]}]
               properties:
                 queue: {$ref: '#/components/schemas/Name', description: Only with where.}
-                where: {$ref: '#/components/schemas/Conditions'}
+                where: {anyOf: [{$ref: '#/components/schemas/Conditions'}, {type: 'null'}]}
                 subscriptionTimestamp: {$ref: '#/components/schemas/Time', not: {const: ''}}
       responses:
         '200':
@@ -6660,7 +6660,7 @@ components:
       in: query
       description: Where a new group starts.
       schema: {type: string, enum: [all, new]}
-    popWhere: {name: where, in: query, description: 'The condition of a filtered group, as text or as JSON.', schema: {$ref: '#/components/schemas/Text'}}
+    popWhere: {name: where, in: query, description: 'The condition of a filtered group, as text or as JSON. Blank text gets 400.', schema: {$ref: '#/components/schemas/Text'}}
     subscriptionFrom: {name: subscriptionFrom, in: query, description: 'A time, or now, at which a new group starts.', schema: {$ref: '#/components/schemas/Text'}}
     conflation:
       name: conflation

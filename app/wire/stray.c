@@ -107,11 +107,18 @@ static bool nearest_update(struct nearest *nearest, struct slice sent, const cha
     return true;
 }
 
-static bool is_empty(struct json_value value)
+/* An empty condition is likely an unset variable, and a pop that ignored it would take everything.
+ */
+static bool text_may_be_empty(struct slice name)
+{
+    return (search.lacks & STRAY_WHERE) == 0 || near_miss_of(name, "where") != MISS_SAME_LETTERS;
+}
+
+static bool is_empty(struct slice name, struct json_value value)
 {
     if (value.type == JSON_ARRAY || value.type == JSON_OBJECT)
         return slice_trim((struct slice){value.raw.p + 1, value.raw.n - 2}).n == 0;
-    return !json_present(value) || slice_is(value.raw, "\"\"");
+    return !json_present(value) || (slice_is(value.raw, "\"\"") && text_may_be_empty(name));
 }
 
 /* Programs ack or forward a delivered message whole, so these members say nothing to the route. */
@@ -167,7 +174,7 @@ void stray_consider(struct json_value object, const struct json_field *fields, s
                     struct slice name, struct json_value value)
 {
     if (!is_searching() || search.input->refusal != NULL || search.compared == COMPARED_MAX ||
-        is_empty(value) || is_member_of_message(object, name) || unread_repeats(name, value))
+        is_empty(name, value) || is_member_of_message(object, name) || unread_repeats(name, value))
         return;
     search.compared++;
     struct nearest nearest = {0};
@@ -237,7 +244,7 @@ static void query_judge(struct slice read_body)
          i++) {
         /* A name without '=' is a flag, and so not empty. */
         bool empty = unread.value.n == 0 && unread.value.p == unread.name.p + unread.name.n + 1;
-        if (empty || input_has_read_parameter(input, i))
+        if ((empty && text_may_be_empty(unread.name)) || input_has_read_parameter(input, i))
             continue;
         /* Malformed text stays as it is. */
         (void)!uri_decode(unread.name, true, input->arena, &unread.name);
@@ -252,9 +259,11 @@ static void unread_add_body(struct slice text)
     if (!json_field_document(text, &body, NULL) || body.type != JSON_OBJECT)
         return;
     for (struct json_iter it = json_iterate(body);
-         search.unread_count < UNREAD_MAX && json_next_member(&it, &key, &value);)
-        if (!is_empty(value))
-            unread_add(json_prose(key, search.input->arena), value);
+         search.unread_count < UNREAD_MAX && json_next_member(&it, &key, &value);) {
+        struct slice name = json_prose(key, search.input->arena);
+        if (!is_empty(name, value))
+            unread_add(name, value);
+    }
 }
 
 void stray_end(struct input *input, struct slice body)

@@ -14,7 +14,7 @@
 /* Bits of a set: names that a client may expect a route to read. */
 enum stray_lack {
     STRAY_APPEND = 1 << 0,  /* a pushed item's conditions, its flow and its uniqueKey */
-    STRAY_WHERE = 1 << 1,   /* a filter of messages */
+    STRAY_WHERE = 1 << 1,   /* a filter of messages; even empty text is a stray */
     STRAY_ADDRESS = 1 << 2, /* queue and partition, which are the path's first two names */
     STRAY_DELAY = 1 << 3,   /* delaySeconds and deliverAt */
 };

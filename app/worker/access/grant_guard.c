@@ -29,7 +29,7 @@ static bool body_sets_filter(struct request *r, struct slice *queue)
         return false;
     struct json_iter it = json_at(body);
     return json_next_match(&it, JSON_FIELDS(fields), &others, NULL) && others.type == JSON_ABSENT &&
-           json_present(where) && json_string(name, request_arena(r), queue, NULL);
+           where.type != JSON_ABSENT && json_string(name, request_arena(r), queue, NULL);
 }
 
 static struct grant_layers layers_of_claim(struct slice queue, struct arena *arena)

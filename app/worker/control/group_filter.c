@@ -25,10 +25,11 @@ static int change_render(struct admin_call *call, const PGresult *r, struct buf 
 
 bool group_filter_is_asked(struct request *r)
 {
-    struct json_value body, where;
-    const struct json_field fields[] = {{"where", &where}};
+    struct json_value body, where, timestamp;
+    const struct json_field fields[] = {{"where", &where}, {"subscriptionTimestamp", &timestamp}};
     return json_field_document(request_body(r), &body, NULL) &&
-           json_field_peek(body, JSON_FIELDS(fields), NULL) && json_present(where);
+           json_field_peek(body, JSON_FIELDS(fields), NULL) &&
+           (json_present(where) || (where.type == JSON_NULL && !json_present(timestamp)));
 }
 
 void group_filter_change(const struct route_call *c)

@@ -4,7 +4,8 @@
 
 #include "worker/core/route_call.h"
 
-/* Whether a request to the subscription route has the member `where`. */
+/* Whether a request to the subscription route has the member `where`. Beside a time, null counts
+ * as absent. */
 bool group_filter_is_asked(struct request *r);
 
 /* Answers such a request. */

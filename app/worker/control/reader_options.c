@@ -4,7 +4,7 @@
 #include "where/doubt.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
-#include "worker/core/payload.h"
+#include "worker/core/filter_condition.h"
 
 enum { SOURCES_MAX = 16 };
 
@@ -20,29 +20,12 @@ static bool fault_set(struct reader_fault *fault, const char *code)
     return false;
 }
 
-/* Blank text is more likely an unset variable than the wish for no condition. Queen MQ's Python
- * library sends an empty list for that. */
-static bool condition_check(struct json_value value, const struct where *where, struct err *err)
-{
-    if (value.type == JSON_STRING && where->count == 0)
-        return err_set(err, "the text is empty; for no condition, send null");
-    return doubt_where(where, err);
-}
-
 /* The text is empty if there is no condition. */
 static bool condition_read(struct arena *arena, struct json_value value, struct slice *text,
                            struct reader_fault *fault)
 {
-    struct where where;
-    struct buf written = {0};
-    if (!where_parse(value, arena, &where, &fault->text) ||
-        !condition_check(value, &where, &fault->text)) {
-        (void)err_prefix(&fault->text, "where");
-        return fault_set(fault, "bad_where");
-    }
-    where_write(&where, &written);
-    *text = payload_keep(arena, &written);
-    return true;
+    return filter_condition_of_json(value, arena, text, &fault->text) ||
+           fault_set(fault, "bad_where");
 }
 
 static bool source_read_name(struct arena *arena, struct json_value value, struct sources *sources,

@@ -125,7 +125,7 @@ describe('the routes of a filtered group', () => {
         await g.push(['y3', 'n4']);
         refused(await g.pop(), 'where_mismatch');
         await g.take(['y1', 'n4'], { where: "data.k = 'n'", autoAck: true });
-        await change({ queue: g.queue, where: '' });
+        await change({ queue: g.queue, where: null });
         await g.push(['y5', 'n6']);
         await g.take(['y5', 'n6'], { where: '[]' });
         refused(await change({ where: WHERE }), 'bad_request');

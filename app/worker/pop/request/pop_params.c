@@ -20,7 +20,7 @@ struct reading {
     struct pop_params p;
     struct pop_queue_params each; /* what an entry of a list may override */
     bool commit_on_delivery;
-    struct slice where;
+    struct slice where; /* p is NULL if it is absent */
 };
 
 enum param_type {
@@ -270,13 +270,9 @@ static const char *pop_conflict(const struct pop_params *p)
 static bool pop_check_where(struct slice text, struct arena *arena, struct pop_params *p,
                             struct pop_refusal *refusal)
 {
-    if (slice_trim(text).n == 0)
+    if (text.p == NULL)
         return true;
-    if (p->kind == POP_OF_LABELS) {
-        input_ignore("where has no effect on a pop by namespace or task");
-        return true;
-    }
-    if (p->kind == POP_OF_LIST || pop_count_groupless(p) > 0) {
+    if (p->kind == POP_OF_LABELS || p->kind == POP_OF_LIST || pop_count_groupless(p) > 0) {
         refusal->code = "bad_request";
         return err_set(&refusal->err, "where needs a consumerGroup, and a pop of one queue");
     }
