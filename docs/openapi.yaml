@@ -6760,8 +6760,8 @@ components:
                   type: object
                   properties:
                     queue: {type: string}
-                    kind: {type: string, enum: [queue, option, group, schedule], description: queue means that it was created. A group's values are all its own options.}
-                    name: {type: string, description: The option or the key}
+                    kind: {type: string, enum: [queue, option, group, filter, schedule], description: queue means that it was created. A group's values are all its own options. A filter is the condition of a group.}
+                    name: {type: string, description: 'The option, the group or the key'}
                     from: {description: The old value or schedule; null if there was none}
                     to: {description: The new value or schedule; null if there is none}
               warnings:
@@ -7584,7 +7584,17 @@ components:
         type: object
         properties:
           options: {$ref: '#/components/schemas/QueueOptions'}
-          groups: {type: object, description: 'By name, up to 2,000 in a file. A definition takes none.', propertyNames: {$ref: '#/components/schemas/Name'}, additionalProperties: {type: object, properties: {options: {$ref: '#/components/schemas/GroupOptions'}}}}
+          groups:
+            type: object
+            description: By name, up to 2,000 in a file. A definition takes none.
+            propertyNames: {$ref: '#/components/schemas/Name'}
+            additionalProperties:
+              type: object
+              properties:
+                options: {$ref: '#/components/schemas/GroupOptions'}
+                where: {description: 'Makes it a filtered group, or changes its condition. null or [] removes the condition, and without where it stays.', anyOf: [{$ref: '#/components/schemas/Conditions'}, {type: 'null'}]}
+                start: {type: string, enum: [now, all], default: now, description: Only with where. Where a new filtered group starts.}
+                conflation: {type: boolean, default: false, description: Only with where. Whether a new filtered group conflates.}
           schedules: {type: object, description: By key, propertyNames: {$ref: '#/components/schemas/Name'}, additionalProperties: {$ref: '#/components/schemas/ScheduleDefinition'}}
     SchedulePause:
       type: object

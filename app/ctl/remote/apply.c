@@ -59,6 +59,8 @@ static size_t change_print(struct arena *arena, struct json_value change)
         return group_print(arena, what, from, to);
     if (strcmp(kind, "queue") == 0)
         terminal_print("+ %s", queue);
+    else if (strcmp(kind, "filter") == 0)
+        difference_print(arena, answer_format(arena, "%s: group %s: where", queue, name), from, to);
     else
         difference_print(arena, what, from, to);
     return 1;

@@ -21,6 +21,7 @@
 #include "worker/core/listing.h"
 #include "worker/queue_file/contents.h"
 #include "worker/queue_file/doubts.h"
+#include "worker/queue_file/filters.h"
 #include "worker/timers/timer_ops.h"
 #include "worker/wait/wake.h"
 #include "worker/workers/workers.h"
@@ -59,8 +60,9 @@ PG_STATEMENT(look_statement, "apply_look",
 PG_STATEMENT(write_statement, "apply_write",
              WRITE_SQL("select * from queen.queues_apply_v1("
                        "$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16,"
-                       " $17) with ordinality"),
-             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_TEXT_ARRAY);
+                       " $17, $18) with ordinality"),
+             CONTENTS_TYPES, PG_BOOL, PG_BOOL, PG_TIMESTAMPTZ_ARRAY, PG_BOOL, PG_TEXT_ARRAY,
+             PG_TEXT_ARRAY);
 enum { ROW_QUEUE = SCHEDULE_NOW + 1, ROW_KIND, ROW_SUBJECT, ROW_OLD, ROW_NEW };
 
 /* Encryption that an operator has turned on outlasts a definition. */
@@ -181,6 +183,7 @@ static void write_build(struct pg_job *job, struct pg_params *params)
              apply->file.schedules[i].same_us - CLOCK_PG_EPOCH_US);
     param_caller_may(job, params, ACCESS_ADMIN);
     PG_ARRAY(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].groups.raw);
+    PG_ARRAY(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].filters_json);
 }
 
 static void define_build(struct pg_job *job, struct pg_params *params)
@@ -233,7 +236,8 @@ static void row_write(const struct apply_call *apply, const PGresult *r, int row
         listing_write_text(list, "text", r, row, ROW_SUBJECT);
     else
         listing_write_text(list, "kind", r, row, ROW_KIND);
-    if (row_is(r, row, "option") || row_is(r, row, "group") || row_is(r, row, "schedule")) {
+    if (row_is(r, row, "option") || row_is(r, row, "group") || row_is(r, row, "filter") ||
+        row_is(r, row, "schedule")) {
         const struct file_schedule *schedule = row_schedule(apply, r, row);
         listing_write_text(list, "name", r, row, ROW_SUBJECT);
         BUF_PUT_LITERAL(list, ",\"from\":");
@@ -425,16 +429,30 @@ static struct apply_call *apply_new(const struct route_call *c, const struct app
     return apply;
 }
 
-/* False: refused and answered. */
-static bool readers_check(struct request *r, struct contents *file)
+static bool queue_check_conditions(struct request *r, struct file_queue *queue,
+                                   struct reader_fault *fault)
+{
+    if (!reader_options_check(r, &queue->options, fault))
+        return err_prefix(&fault->text, "options");
+    struct buf filters = {0};
+    bool valid = filters_write(queue, request_arena(r), &filters, fault);
+    queue->filters_json = payload_keep(request_arena(r), &filters);
+    return valid;
+}
+
+/* Checks the options of readers, and the filters of groups. False: refused and answered. */
+static bool conditions_check(struct request *r, struct contents *file)
 {
     for (size_t i = 0; i < file->queue_count; i++) {
         struct reader_fault fault = {0};
-        if (reader_options_check(r, &file->queues[i].options, &fault))
+        if (queue_check_conditions(r, &file->queues[i], &fault))
             continue;
         struct slice name = scope_plain_name(file->queues[i].name);
-        (void)err_prefix(&fault.text, "queue \"%.*s\": options", INPUT_QUOTE(name));
-        admin_answer_coded(r, 400, fault.code, fault.text.text);
+        (void)err_prefix(&fault.text, "queue \"%.*s\"", INPUT_QUOTE(name));
+        if (fault.code != NULL)
+            admin_answer_coded(r, 400, fault.code, fault.text.text);
+        else
+            request_answer_error(r, 400, "%s", fault.text.text);
         return false;
     }
     return true;
@@ -457,7 +475,7 @@ void queue_file_handle_apply(const struct route_call *c)
         request_answer_error(c->r, status, "%s", err.text);
     else if (apply->override && !caller_may(c->caller, ACCESS_ADMIN))
         request_answer_error(c->r, 403, "override needs the admin role");
-    else if (readers_check(c->r, &apply->file))
+    else if (conditions_check(c->r, &apply->file))
         key_guard_await(&apply->admin, admin_call_start);
 }
 
@@ -474,7 +492,7 @@ static void definitions_start(struct apply_call *apply, bool takes_schedules)
         request_answer_error(r, 400, "groups belong in POST /api/v1/apply");
     else if (apply->file.schedule_count > 0 && !takes_schedules)
         request_answer_error(r, 400, "schedules belong in POST /api/v1/definitions");
-    else if (readers_check(r, &apply->file))
+    else if (conditions_check(r, &apply->file))
         key_guard_await(&apply->admin, admin_call_start);
 }
 

@@ -1,4 +1,4 @@
-/* Reads a queue file, and checks all of it but the options. */
+/* Reads a queue file, and checks all of it but the options and the filters. */
 #include "worker/queue_file/contents.h"
 
 #include "wire/json_field.h"
@@ -13,7 +13,8 @@ enum { QUEUES_MAX = 1000, GROUPS_MAX = 2000, SCHEDULES_MAX = 10000 };
 
 #define FILE_FORM                                                                                  \
     "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},"                                       \
-    "\"groups\":{\"audit\":{\"options\":{}}},\"schedules\":{\"daily\":{\"cron\":"                  \
+    "\"groups\":{\"audit\":{\"where\":\"data.n > "                                                 \
+    "5\",\"options\":{}}},\"schedules\":{\"daily\":{\"cron\":"                                     \
     "\"0 9 * * *\",\"payload\":{}}}}}}"
 
 static int name_order(struct slice a, struct slice b)
@@ -133,20 +134,28 @@ static int schedules_read(struct contents *file, const struct file_queue *queue,
     return 0;
 }
 
-/* Appends the group's name and options to an open object. */
-static int group_read(struct buf *groups, struct arena *arena, struct json_value key,
-                      struct json_value value, struct err *err)
+/* Appends the group's name and options to an open object, and any filter to those of the queue. */
+static int group_read(struct file_queue *queue, struct buf *groups, struct arena *arena,
+                      struct json_value key, struct json_value value, struct err *err)
 {
-    struct slice name;
+    struct file_filter filter;
     struct json_value options;
-    const struct json_field fields[] = {{"options", &options}};
-    if (!json_string(key, arena, &name, err) ||
+    const struct json_field fields[] = {{"options", &options},
+                                        {"where", &filter.where},
+                                        {"start", &filter.start},
+                                        {"conflation", &filter.conflation}};
+    if (!json_string(key, arena, &filter.group, err) ||
         !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
         !object_check(&options, "options", err))
         return 400;
     buf_printf(groups, "%s%.*s:%.*s", groups->n > 1 ? "," : "", SLICE_WHOLE(key.raw),
                SLICE_WHOLE(options.raw));
-    return name_check("consumerGroup", name, err);
+    if (filter.where.type != JSON_ABSENT || json_present(filter.start) ||
+        json_present(filter.conflation)) {
+        queue->filters = arena_grow(arena, queue->filters, queue->filter_count, sizeof filter);
+        queue->filters[queue->filter_count++] = filter;
+    }
+    return name_check("consumerGroup", filter.group, err);
 }
 
 /* Replaces each group's entry by its options. */
@@ -156,7 +165,7 @@ static int groups_read(struct file_queue *queue, struct arena *arena, struct err
     struct json_value key, value;
     buf_putc(&groups, '{');
     for (struct json_iter it = json_iterate(queue->groups); json_next_member(&it, &key, &value);) {
-        int status = group_read(&groups, arena, key, value, err);
+        int status = group_read(queue, &groups, arena, key, value, err);
         if (status != 0) {
             buf_free(&groups);
             return fault_at(status, "group", json_prose(key, arena), err);

@@ -4,11 +4,21 @@
 
 #include "worker/schedules/schedule_definition.h"
 
+/* What a group's entry has beside its options. filters.h checks it. */
+struct file_filter {
+    struct slice group;
+    struct json_value where, start, conflation;
+};
+
 struct file_queue {
     struct slice name; /* stored */
     struct json_value options, schedules;
     struct json_value groups; /* an object with the options of each group */
-    bool encrypted;           /* once these options apply; the caller sets it */
+    struct file_filter *filters;
+    size_t filter_count;
+    /* The caller sets these. */
+    struct slice filters_json; /* from filters_write() */
+    bool encrypted;            /* once these options apply */
 };
 
 struct file_schedule {

@@ -13,6 +13,9 @@ begin
     raise exception '% is no option of a group; %', p_spec.option,
         case
             when p_spec.option = 'paused' then 'use the routes or commands pause and resume'
+            when p_spec.option = 'where'
+                then 'send it in a pop or to the subscription route, or list it beside options in '
+                     'a queue file'
             else 'set it on the queue. A group has '
                 || (
                     select string_agg(spec.option, ', ' order by spec.place)

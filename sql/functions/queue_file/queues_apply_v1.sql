@@ -9,10 +9,12 @@
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
 --             p_admin       as of configure_v2
 --             p_groups      for each queue a JSON object, as queue_apply_groups_v1 takes it
+--             p_filters     the same for queue_apply_filters_v1
 -- Returns:    rows of these kinds:
 --             queue     it was created
 --             option    subject changed from old_value to new_value, which are JSON
 --             group     the same for the own options of the group subject; NULL = it has none
+--             filter    the same for its condition
 --             schedule  subject is its key, and `schedule` its former row. It was deleted unless
 --                       the file has it.
 --             warning   subject is the text
@@ -21,9 +23,10 @@
 --             deletes   only in a dry run: subject is an entry of configure_deletes_v1
 -- Raises:     QS003 if one of p_first_at has passed; the errors of the functions that it calls
 -- Tables:     queues, schedules (insert, update, delete)
--- Locks, in order: that of readers_turn_v1 if one of the queues is or becomes a reader, the queues'
---             schedules by (queue, key), new queues by name, the queues FOR UPDATE by id, those of
---             queue_file_routes_prepare_v1 and configure_v2, new schedules
+-- Locks, in order: that of readers_turn_v1 if the file has a filter, or one of the queues is or
+--             becomes a reader; the queues' schedules by (queue, key), new queues by name, the
+--             queues FOR UPDATE by id, those of queue_file_routes_prepare_v1, configure_v2 and
+--             queue_apply_filters_v1, new schedules
 create or replace function queen.queues_apply_v1(
     p_queues text[],
     p_options text[],
@@ -41,7 +44,8 @@ create or replace function queen.queues_apply_v1(
     p_dry_run boolean,
     p_same_at timestamptz[],
     p_admin boolean default false,
-    p_groups text[] default null
+    p_groups text[] default null,
+    p_filters text[] default null
 )
 returns table (
     queue_name text,
@@ -71,6 +75,7 @@ begin
     --    and lock the queues.
     v_has_routes :=
         exists (select from unnest(c_options) as options where options ? 'from')
+        or exists (select from unnest(p_filters) as filters where filters <> '{}')
         or exists (
             select
             from queen.queues
@@ -94,7 +99,7 @@ begin
         raise serialization_failure using message = 'a queue has become a reader meanwhile';
     end if;
 
-    -- 2. Apply the options of each queue and of its groups.
+    -- 2. Apply the options of each queue, and the options and conditions of its groups.
     foreach v_index in array queen.queue_file_routes_prepare_v1(p_queues, c_options) loop
         queue_name := p_queues[v_index];
         select * into v_queue from queen.queues where queues.name = queue_name;
@@ -115,6 +120,12 @@ begin
             select queue_name, change.*, null::queen.schedules as schedule
             from queen.queue_apply_groups_v1(
                 v_queue, p_groups[v_index]::json, v_queue.protected and not p_override
+            ) as change;
+            return query
+            select queue_name, change.*, null::queen.schedules as schedule
+            from queen.queue_apply_filters_v1(
+                v_queue, p_groups[v_index]::jsonb, p_filters[v_index]::jsonb,
+                v_queue.protected and not p_override
             ) as change;
         end if;
     end loop;

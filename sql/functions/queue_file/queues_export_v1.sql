@@ -3,9 +3,9 @@
 --
 -- Parameters: p_queues  NULL = all in the caller's scope
 -- Returns:    for each queue a row with its options and groups, and then one for each schedule.
---             groups is NULL if no group has options.
+--             groups is NULL if no group has options or a condition.
 -- Raises:     SQLSTATE 54000 if that is too much for one answer
--- Tables:     queues, schedules (read)
+-- Tables:     queues, schedules (read), those of queue_filters_v1
 -- Locks:      none
 create or replace function queen.queues_export_v1(p_queues text[])
 returns table (queue_name text, options json, groups json, schedule queen.schedules)
@@ -26,10 +26,19 @@ begin
     loop
         queue_name := v_queue.name;
         groups := (
-            select json_object_agg(
-                own.key, json_build_object('options', queen.group_own_options_v1(own.value))
-                order by own.key collate "C")
-            from jsonb_each(v_queue.group_overrides) as own
+            select json_object_agg(listed.name, listed.entry order by listed.name collate "C")
+            from (
+                select coalesce(own.key, filtered.name),
+                       json_strip_nulls(json_build_object(
+                           'where', filtered.condition,
+                           'start', filtered.start,
+                           'conflation', filtered.conflation,
+                           'options', queen.group_own_options_v1(own.value)))
+                from jsonb_each(v_queue.group_overrides) as own
+                full join (
+                    select * from queen.queue_filters_v1(v_queue.id) where condition is not null
+                ) as filtered on filtered.name = own.key
+            ) as listed (name, entry)
         );
         select v_rows + 1 + count(*),
                v_bytes + coalesce(sum(length(s.payload)), 0) + coalesce(length(groups::text), 0)
