@@ -40,7 +40,7 @@ describe('the pops of a filtered group', () => {
 
     it('find each match at once, also without where, by partition and as the next of an ack', async () => {
         const g = await start();
-        for (const [n, where] of [WHERE, undefined, ' ', '[["data.k","==","y"]]'].entries()) {
+        for (const [n, where] of [WHERE, undefined, ` ${WHERE} `, '[["data.k","==","y"]]'].entries()) {
             await g.push([`n${n}`, `y${n}`]);
             await g.take([`y${n}`], { where, autoAck: true });
         }

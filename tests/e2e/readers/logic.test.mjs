@@ -84,7 +84,7 @@ describe('combined conditions', () => {
     it('are checked for a doubtful part at any depth, and warned of nothing else', async () => {
         const from = await newQueue(c.queen);
         const warning = async (where) => (await send(unique(), { from, where })).headers['queen-warning'];
-        assert.match((await send(unique(), { from, where: 'data = 1 or not (data = 2 and data.n::int > 5)' })).json.error, /write data.n$/);
+        assert.match((await send(unique(), { from, where: 'data = 1 or not (data = 2 and data.n::int > 5)' })).json.error, /write data.'n::int'$/);
         assert.match(await warning({ not: { or: [['data', '=', 1], ['headers.n', '>', '5']] } }), /headers.n is text, so > compares bytes/);
         assert.match(await warning("data.tags not contains ['a', 'b']"), /one element that equals the whole array/);
         assert.equal(await warning("headers.a in () or headers.b not exists or queue not in ('1') or data = [1] or data contains 1"), undefined);
