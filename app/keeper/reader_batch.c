@@ -235,7 +235,8 @@ static enum where_result judge_conditions(struct judge *judge, const struct fram
     }
     enum where_result result =
         where_judge(&judge->rule.where, &judge->message, &verdicts, &judge->cost, &judge->scratch);
-    if (result == WHERE_UNDECIDED)
+    /* The last condition on a huge message may have outlasted the lease. */
+    if (result == WHERE_UNDECIDED || size >= TURN_BYTES)
         reader_verdicts_keep(judge->verdicts, &key, verdicts);
     judge->cost.bytes += size;
     return result;

@@ -1,5 +1,5 @@
-/* What this keeper knows of large messages whose conditions it has judged only in part. The next
- * claim of such a message goes on from there. Losing an entry only repeats work. */
+/* The verdicts on large messages that this keeper may have to claim again. That claim goes on from
+ * them. Losing an entry only repeats work. */
 #ifndef KEEPER_READER_VERDICTS_H
 #define KEEPER_READER_VERDICTS_H
 
