@@ -5,4 +5,4 @@
 create or replace function queen.oldest_revision_v1()
 returns integer
 language sql immutable
-return 392;
+return 537;

@@ -10,7 +10,7 @@ import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, TENTH_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
 const FIRST_RELOADED = RELEASES.indexOf('9f7c862c'); // 1.0.0
-const FIRST_SERVED = RELEASES.indexOf('04748819'); // 2.0.0, the oldest whose hosts run on today's schema
+const FIRST_WITH_REVISION = RELEASES.indexOf('04748819'); // 2.0.0
 
 const url = (database) => `host=${queen.instance.runDir}/postgres user=queen dbname=${database}`;
 
@@ -34,7 +34,7 @@ let newFunctions; // the same for every release
 
 for (const commit of RELEASES) {
     describe(`an upgrade from ${commit} keeps`, { skip: skipUnlessBuilt(commit, 'the upgrade test') }, () => {
-        const isFirst = commit === RELEASES[0], isServed = RELEASES.indexOf(commit) >= FIRST_SERVED;
+        const isFirst = commit === RELEASES[0], statesRevision = RELEASES.indexOf(commit) >= FIRST_WITH_REVISION;
         const settings = isFirst ? SETTINGS : SECOND_RELEASE_SETTINGS;
         const stored = Object.assign({}, ...DATA_BY_RELEASE.slice(0, RELEASES.indexOf(commit) + 1));
         const from = (index, data) => RELEASES.indexOf(commit) >= index && data;
@@ -81,28 +81,15 @@ for (const commit of RELEASES) {
             await until(async () => await queen.instance.psql("select current_setting('queen.storage_full', true)") === 'off', 'headroom.conf applies');
         });
 
-        if (isServed) {
-            it('its hosts, which serve beside a new one and leave the new functions in place', async (t) => {
-                assert.deepEqual([migration.code, migration.changed], [0, true]);
-                const old = new Queen(await release.startInstance({ workers: 1, env: { ...settings, QUEEN_DATABASE_URL: url('queen') } }));
-                t.after(() => (old.close(), old.instance.stop()));
-                for (const [from, to, id] of [[old, queen, 'from the old host'], [queen, old, 'from the new host']]) {
-                    await from.push('both.releases', [id]);
-                    await (await to.take('both.releases', [id], {}, WAIT)).complete();
-                }
-                assert.deepEqual(await functionsOf('queen'), await (newFunctions ??= functionsOfNewDatabase()));
-            });
-            return;
-        }
-
         it('its schema while a host of that release is connected', () => {
-            assert.match(migration.output, /too old for the new schema. Nothing was changed. Stop Queen.*a release before 2.0.0 from a local socket/);
+            assert.match(migration.output, /too old for the new schema. Nothing was changed. Stop Queen/);
+            assert.match(migration.output, statesRevision ? /revision \d+/ : /a release before 2.0.0 from a local socket/);
             assert.deepEqual([migration.code, migration.changed], [1, false]);
         });
 
         it('a host of that release from starting on the new schema', async () => {
             const started = release.startInstance({ workers: 1, env: { ...settings, QUEEN_DATABASE_URL: url('queen') } });
-            await assert.rejects(started.then((instance) => instance.stop()), /Queen 2.0.0 or later is required: upgrade this host/);
+            await assert.rejects(started.then((instance) => instance.stop()), statesRevision ? /this host is too old for the database/ : /Queen 2.0.0 or later is required: upgrade this host/);
             assert.deepEqual(await functionsOf('queen'), await (newFunctions ??= functionsOfNewDatabase()));
         });
     });
