@@ -7,15 +7,40 @@ create temp table queues (name, options) as values
     ('pausing', '{"retryDelay": 600000}'),
     ('later', '{"retryMode": "later", "retryDelay": 600000}'),
     ('sparing', '{"retentionEnabled": true, "retentionSeconds": 999999, "retentionKeepLast": 2}'),
+    ('filtered', '{"retryDelay": 0}'),
     ('unread', '{}'),
     ('awaited.q', '{}');
 select queen.label_subscribe_v1('awaited', '', 'away', 'all', '') \g /dev/null
 select pg_temp.configure(name, options) from queues where options <> '{}' \g /dev/null
+select queen.filter_create_v1('filtered', 'g', 'data.even = true', 'all', '', null) \g /dev/null
 select pg_temp.push('awaited.q', 'p0', '{m0}') \g /dev/null
 select ok(queen.group_is_absent_v1(id, 'away'), 'a queue has an absent group') from queen.queues where name = 'awaited.q';
 select pg_temp.pop(name, 'w', p_group => g) from queues, unnest('{g,h}'::text[]) as g where name not in ('unread', 'awaited.q') \g /dev/null
 update queen.consumer_groups_metadata set conflation = true
 where consumer_group = 'h' and queue_id = (select id from queen.queues where name = 'pausing');
+
+-- What the keeper does for the filtered group of a queue. The messages at even offsets match.
+create function pg_temp.judge(p_queue text) returns void language plpgsql as $$
+declare
+    c_place constant bigint := (select link.group_id from queen.queue_sources link join queen.queues on id = source_id where name = p_queue);
+    v_run record;
+begin
+    for v_run in
+        select claim.*, array(select off from generate_series(base_offset + start_idx, base_offset + start_idx + take - 1) as off where off % 2 = 0) as matches
+        from queen.reader_claim_v1(c_place, 'keeper', 60, 1000, 1000, 1 << 20, 0) as claim
+        where take > 0
+    loop
+        if v_run.matches <> '{}' then
+            perform queen.filter_store_v1(
+                (queen.push_partitions_v1(array[queen.name_filter_v1(p_queue, 'g')], array[v_run.partition], null, false)).p_ids,
+                queen.segments_by_id_v1(null, array[cardinality(v_run.matches)], array[string_agg(pg_temp.hash('m' || off), '')]),
+                array[string_agg('m' || off, ',')::bytea], array[v_run.partition_id], v_run.matches)
+            from unnest(v_run.matches) as off;
+        end if;
+        perform queen.reader_ack_v1(c_place, 'keeper', array[v_run.partition_id], array[v_run.batch_end], array[v_run.take])
+        where v_run.batch_end < v_run.base_offset + v_run.start_idx + v_run.take;
+    end loop;
+end $$;
 
 create function pg_temp.act(p_queue text) returns void language plpgsql as $$
 declare
@@ -27,6 +52,10 @@ declare
     c_cursor constant queen.log_consumers := (select c from queen.log_cursor_v1(c_id, c_group) as c);
     c_next constant bigint := greatest(c_cursor.committed + 1, (select log_start from queen.log_partition_v1(c_id)));
 begin
+    if c_dice between 40 and 91 and p_queue = 'filtered' then
+        perform pg_temp.judge(p_queue) where random() < 0.7;
+        p_queue := queen.queue_serving_v1(p_queue, c_group);
+    end if;
     case
     when c_dice < 28 or c_id is null then
         perform pg_temp.push(p_queue, c_partition, array(select 'm' || c_last + n from generate_series(1, 1 + floor(random() * 3)::int) as n));
@@ -66,11 +95,12 @@ begin
     return v_all;
 end $$;
 
-create temp table rounds (round int, kind text, cut int, difference text);
+create temp view sources as select id from queen.log_catalog where id = queen.partition_shown_v1(id) order by queue_id, name;
+create temp table rounds (round int, kind text, cut int, with_copies int, difference text);
 create function pg_temp.compare(p_round int, p_kind text) returns void language plpgsql as $$
 declare
     c_before constant timestamptz := case when p_kind = 'size' then 'infinity' else now() - interval '30 minutes' end;
-    c_ids constant uuid[] := array(select id from queen.log_catalog order by queue_id, name);
+    c_ids constant uuid[] := array(select id from sources);
     c_size constant int[] := array[cardinality(c_ids)];
     c_most constant int := case when p_kind = 'size' then 1 + p_round % 3 else 16 end;
     c_uptos constant bigint[] := array(
@@ -98,7 +128,7 @@ begin
         raise sqlstate 'UNDO1';
     exception when sqlstate 'UNDO1' then
     end;
-    insert into rounds select p_round, p_kind, cardinality(v_cut), (
+    insert into rounds select p_round, p_kind, cardinality(v_cut), (select count(*) from unnest(v_cut) as cut, queen.filter_partitions_v1(cut)), (
         select string_agg(line, e'\n') from (
             (select 'together ' || unnest(v_together) except all select 'together ' || unnest(v_singly))
             union all (select 'singly ' || unnest(v_singly) except all select 'singly ' || unnest(v_together))) as lines (line));
@@ -108,14 +138,11 @@ end $$;
 select setseed(0.25);
 select 'select pg_temp.act(name) from queues, generate_series(1, 20)',
        format($$select pg_temp.compare(%s, kind) from unnest('{retention,size,completed_retention}'::text[]) as kind$$, round),
-       $$select queen.log_retention_cut_v1(id, 'infinity', null, 2) from (select id from queen.log_catalog order by queue_id, name) as k where random() < 0.3$$
+       $$select queen.log_retention_cut_v1(id, 'infinity', null, 2) from sources where random() < 0.3$$
 from generate_series(1, pg_temp.sized(5, 40)) as round \gexec
 \o
 select is((array_agg(difference order by round) filter (where difference is not null))[1], null, kind || ': both cuts leave the same rows') from rounds group by kind;
 select cmp_ok(sum(cut), '>=', 10::bigint, kind || ': many partitions were plain') from rounds group by kind;
-
-select pg_temp.push('filtered', 'p', '{a}'), queen.filter_create_v1('filtered', 'g', '{"kind": "a"}', 'all', '', null) \g /dev/null
-select is(queen.log_retention_plain_v1(array[pg_temp.pid('filtered')], '{infinity}', null, '{retention}'), 0::bigint,
-          'a queue with a filtered group is not plain');
+select cmp_ok(sum(with_copies), '>=', 1::bigint, kind || ': some of them had copies') from rounds group by kind;
 
 select finish();
