@@ -57,6 +57,7 @@ declare
     v_subscription queen.consumer_groups_metadata;
     v_ids uuid[];
     v_large boolean;
+    v_source uuid; -- of a hidden queue, which lacks the partitions without a match
     v_effect record;
 begin
     select 0, 0, 0, 0 into cursors, subscriptions, skipped, redelivered;
@@ -142,9 +143,11 @@ begin
         v_ids :=
             (queen.log_walk_page_v1(
                  v_group.queue_id, '00000000-0000-0000-0000-000000000000', p_small + 1)).ids;
+        v_source := (select filter_of from queen.queues where queues.id = v_group.queue_id);
         v_large := cardinality(v_ids) > p_small;
         cursors := cursors
             + case
+                when v_source is not null then (queen.queue_stored_v1(v_source)).partitions
                 when v_group.cursors_from is null
                     then (
                         select resting.partitions

@@ -27,7 +27,10 @@ begin
         from unnest(p_partition_ids, p_dead) as u (id, dead)
         cross join lateral queen.log_partition_v1(u.id) as p
         cross join lateral (
-            select coalesce(sum((x.cursor).total_consumed), 0) as consumed,
+            select coalesce(
+                       sum((x.cursor).total_consumed)
+                           filter (where not queen.group_is_filter_place_v1(x.consumer_group)),
+                       0) as consumed,
                    coalesce(array_agg(x.group_id), '{}') as group_ids,
                    array_agg((x.cursor).completed) as completed,
                    array_agg(

@@ -112,7 +112,10 @@ as $$
                        where queen.lease_is_retry_v1(consumer.cursor)
                          and queen.lease_is_live_v1(consumer.cursor, statement_timestamp())
                    ) as retry_leases,
-               coalesce(sum((consumer.cursor).total_consumed), 0)::bigint as consumed,
+               coalesce(
+                   sum((consumer.cursor).total_consumed)
+                       filter (where not queen.group_is_filter_place_v1(consumer.consumer_group)),
+                   0)::bigint as consumed,
                array_agg(consumer.group_id) as group_ids,
                array_agg(greatest(consumer.committed + 1, retained.log_start)) as heads,
                array_agg((consumer.cursor).jobs_floor) as floors,

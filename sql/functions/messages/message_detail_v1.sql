@@ -64,11 +64,13 @@ as $$
                    'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
                        when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
                    case when t.state not in ('completed', 'pending', 'processing') then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
-                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(q, c.consumer_group))
+                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(serving, c.consumer_group))
                    order by c.consumer_group)::text as groups,
-               (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error) order by c.consumer_group)
+               (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error)
+                         || jsonb_build_object('offset', s.off) order by c.consumer_group)
                    filter (where (t.error)."offset" = c."offset"))::text as errors
         from queen.message_cursors_v1(p, s.off) as c
+        join queen.queues serving on serving.name = queen.queue_serving_v1(q.name, c.consumer_group)
         left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
         cross join lateral (
             select case

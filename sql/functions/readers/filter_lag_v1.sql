@@ -1,7 +1,8 @@
 -- filter_lag_v1: whether a call of a filtered group should wait for the keeper.
 --
 -- Parameters: p_hidden  the stored name
---             p_upto    only messages that were pushed until then count
+--             p_upto    only messages that were pushed until then count. After the clock has
+--                 stepped back, so do those with a time in the future.
 --             p_want    messages that would fill the caller's answer; NULL = no number would
 --             p_partition  from which the caller takes them; NULL = any
 -- Returns:    is_behind   the keeper has yet to judge such a message, and nothing is known to stop
@@ -44,7 +45,9 @@ begin
         select
         from queen.log_listed_v1(v_filter.source_id, v_filter.place_id) as work,
              queen.cursor_lag_v1(work.partition_id, v_filter.place) as backlog
-        where backlog.lag > 0 and backlog.oldest <= p_upto - v_filter.delay
+        where backlog.lag > 0
+          and (backlog.oldest <= p_upto - v_filter.delay
+               or backlog.oldest > c_now and v_filter.delay = '0')
     );
     if is_behind then
         is_behind := not (select switches.push from queen.maintenance_get_v1() as switches);

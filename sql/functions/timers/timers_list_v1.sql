@@ -46,7 +46,7 @@ begin
     )
     select array_agg(
         (
-            select q.name
+            select queen.name_source_v1(q.name)
             from queen.log_groups x
             join queen.queues q on q.id = x.queue_id
             where x.id = g.id
