@@ -51,5 +51,18 @@ begin
         from jsonb_array_elements(queues.reads_from) as source
         where v_quoted ? (source ->> 'where')
     );
+
+    -- 3. Quote the steps of partitionBy too, unless it has quotes already.
+    update queen.queues
+    set reads_partition_by = (
+        select string_agg(
+            case
+                when step ~ c_plain_step then step
+                else '''' || replace(step, e'\\', e'\\\\') || ''''
+            end,
+            '.' order by place)
+        from string_to_table(queues.reads_partition_by, '.') with ordinality as path (step, place)
+    )
+    where queues.reads_partition_by ~ '^data[.][^''"]+$';
 end
 $$;

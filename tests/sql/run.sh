@@ -119,4 +119,4 @@ QUEEN_TEST_COPYING=$(run_sql -At -c "select 'strategy file_copy' where current_s
 export QUEEN_TEST_TEMPLATE QUEEN_TEST_COPYING
 
 cd "$here" # sessions.psql reads helpers.psql from the current folder
-prove --failures --recurse --ext .sql --exec "$here/run.sh --one" "$@"
+prove --failures --comments --recurse --ext .sql --exec "$here/run.sh --one" "$@"

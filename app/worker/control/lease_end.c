@@ -11,14 +11,14 @@
 #include "worker/wait/wake.h"
 
 /* The ids are checked last, under the cursor's lock. A refusal rolls the change back. */
-PG_STATEMENT(
-    end_statement, "lease_end",
-    "select ended, redelivered, outcome, certain, queen.change_ids_check_v1($5, $1, serving, $3)"
-    " from queen.queue_serving_v1($2, $1) as serving"
-    " cross join queen.lease_end_v1($1, serving, $3, $4 <> 0, $5)"
-    " left join queen.lease_exhausts_v1($1, serving, $3, $5) on ended",
-    PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT);
-enum { END_ENDED, END_REDELIVERED, END_OUTCOME, END_CERTAIN };
+PG_STATEMENT(end_statement, "lease_end",
+             "select ended, redelivered, outcome, certain, serving,"
+             " queen.change_ids_check_v1($5, $1, serving, $3)"
+             " from queen.queue_serving_v1($2, $1) as serving"
+             " cross join queen.lease_end_v1($1, serving, $3, $4 <> 0, $5)"
+             " left join queen.lease_exhausts_v1($1, serving, $3, $5) on ended",
+             PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT);
+enum { END_ENDED, END_REDELIVERED, END_OUTCOME, END_CERTAIN, END_SERVING };
 
 enum { GROUP, QUEUE, PARTITION, IDS }; /* places in call.text */
 enum { DRY_RUN };                      /* in call.number */
@@ -48,7 +48,7 @@ static int lease_end_render(struct admin_call *call, const PGresult *r, struct b
     if (ended && !dry_run) {
         audit_done(call->audit, redelivered);
         /* For any partition: maxConcurrency may have held the polls of others. */
-        wake_send(call->w, table_hash(call->text[QUEUE], none), 0,
+        wake_send(call->w, table_hash(pg_get_bytes(r, 0, END_SERVING), none), 0,
                   table_hash(call->text[GROUP], none));
     }
     buf_printf(body, "{\"success\":true,%s\"ended\":", dry_run ? "\"dryRun\":true," : "");

@@ -3,7 +3,7 @@
 -- Parameters: p_queue  the source; the others as of group_seek_v2
 -- Returns:    as group_seek_preview_v1. Messages that the group has not judged count as matches.
 -- Algorithm:  copies have the times of their originals, so only an offset is translated.
--- Tables, Locks: those of filter_restart_v1, and then of group_seek_v2
+-- Tables, Locks: those of filter_move_v1, and then of group_seek_v2
 create or replace function queen.filter_seek_v1(
     p_group text,
     p_queue text,
@@ -25,7 +25,7 @@ begin
     -- 1. Find the targets in the source, and count.
     select * into v_hidden from queen.queues where name = queen.name_filter_v1(p_queue, p_group);
     select array_agg(part.id) as ids, array_agg(seek.target) as targets,
-           sum(unjudged.ahead) as ahead, sum(unjudged.behind) as behind
+           sum(unjudged.skipped) as skipped, sum(unjudged.redelivered) as redelivered
     into v_source
     from queen.log_partition_ids_v1(v_hidden.filter_of, p_partition) as named
     cross join lateral queen.log_partition_v1(named.id) as part
@@ -40,9 +40,9 @@ begin
     v_among := queen.group_seek_preview_v1(
         p_group, v_hidden.name, p_partition, p_moment, queen.filter_offset_v1(v_copies, p_offset));
 
-    -- 2. Seek. The restart may bring or delete copies, so the offset is translated again.
+    -- 2. Seek. Copies may come or go until the place is locked, so translate the offset again.
     if not p_dry_run then
-        perform queen.filter_restart_v1(v_hidden, v_source.ids, v_source.targets);
+        perform queen.filter_move_v1(v_hidden, v_source.ids, v_source.targets);
         v_copies := (select id from queen.log_catalog_named_v1(v_hidden.id, p_partition));
         perform queen.group_seek_v2(
             p_group, v_hidden.name, p_partition,
@@ -57,8 +57,8 @@ begin
             'success', true,
             'dryRun', true,
             'partitions', cardinality(v_source.ids),
-            'skipped', coalesce((v_among ->> 'skipped')::bigint, 0) + v_source.ahead,
-            'redelivered', coalesce((v_among ->> 'redelivered')::bigint, 0) + v_source.behind,
+            'skipped', coalesce((v_among ->> 'skipped')::bigint, 0) + v_source.skipped,
+            'redelivered', coalesce((v_among ->> 'redelivered')::bigint, 0) + v_source.redelivered,
             'leases', coalesce((v_among ->> 'leases')::bigint, 0),
             'newCursors', 0),
         case when p_offset is not null then json_build_object('targetOffset', p_offset) end);

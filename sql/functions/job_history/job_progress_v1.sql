@@ -51,10 +51,11 @@ begin
         return 'stored';
     end if;
     perform
-    from queen.log_active_v1(c_queue_id) as a,
+    from unnest(queen.queue_with_filters_v1(p_queue)) as serving (id),
+         queen.log_active_v1(serving.id) as a,
          queen.log_partition_v1(a.id) as p,
          queen.log_cursors_v1(row(p.*)) as c
-    where queen.lease_is_held_v1(c.cursor, p_worker, c_now)
+    where c_queue_id is not null and queen.lease_is_held_v1(c.cursor, p_worker, c_now)
     limit 1;
     return case when found then 'ordered' else 'lost' end;
 end

@@ -1,7 +1,7 @@
 -- dlq_group_awaits_v1: whether a group has yet to settle the message at an offset.
 --
--- Returns:    false also for a group without a cursor or a copy of the message, and for a conflating
---             group, which may skip it
+-- Returns:    false also for a group without a cursor, and for a conflating group, which may skip
+--             the message. A filtered group awaits its copy, or a message that it will judge.
 -- Tables:     log_partitions, consumer_groups_metadata, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
 create or replace function queen.dlq_group_awaits_v1(
@@ -24,5 +24,11 @@ as $$
               served."offset" > c.committed
               and ((c.cursor).set_aside @> served."offset") is not true)
           and not queen.group_conflates_v1(g)
+    )
+    or exists (
+        select
+        from queen.log_partition_v1(p_partition_id) as p,
+             queen.filter_unjudged_v1(row(p.*), p_group, p_offset) as unjudged
+        where unjudged.skipped > 0
     );
 $$;

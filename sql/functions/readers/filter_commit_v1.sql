@@ -11,8 +11,8 @@
 -- Algorithm:  the ack comes before the copies. So a deletion in the source, which locks the place's
 --             cursor, either precedes this call or finds its copies.
 -- Tables:     log_catalog, those of the functions called
--- Locks, in order: those of push_partitions_v1, reader_count_v1, reader_ack_v1 and
---             filter_store_v1. It waits at most 1 s for each.
+-- Locks, in order: those of push_partitions_v1, reader_count_v1, reader_ack_v1,
+--             filter_store_v1 and filter_pass_v1. It waits at most 1 s for each.
 create or replace function queen.filter_commit_v1(
     p_segments queen.segments,
     p_blobs bytea[],
@@ -57,6 +57,9 @@ begin
         from queen.filter_store_v1(
             array(select v_ids[array_position(v_origins, id)] from unnest(p_origins) as run (id)),
             p_segments, p_blobs, p_origins, p_offsets);
+        perform queen.filter_pass_v1(queues.filter_group, v_origins, v_ids)
+        from queen.queues
+        where queues.name = p_hidden;
     end if;
 end
 $$;

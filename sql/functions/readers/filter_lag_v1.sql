@@ -19,8 +19,6 @@ create or replace function queen.filter_lag_v1(
     out is_stocked boolean
 )
 language plpgsql
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
-set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off
 as $$
 declare
     c_now constant timestamptz := clock_timestamp();

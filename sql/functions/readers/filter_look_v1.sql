@@ -2,7 +2,7 @@
 -- keeper.
 --
 -- Parameters: p_queues, p_groups, p_wants  aligned: the call's entries. For a pop by labels, one
---                 without a queue.
+--                 without a queue. A call that is no pop wants 0 messages.
 --             p_namespace, p_task  of a pop by labels
 --             p_condition .. p_conflate  as of filter_open_v1
 --             p_upto, p_partition  as of filter_lag_v1; p_upto NULL = the call does not wait
@@ -44,6 +44,11 @@ begin
         into name, is_new
         from queen.filter_open_v1(source, p_groups[entry], p_condition, p_mode, p_from, p_conflate);
         continue when name is null;
+        perform queen.filter_reopen_v1(hidden)
+        from queen.queues hidden, queen.log_group_v1(hidden.id, hidden.filter_group) as member
+        where p_wants[entry] > 0
+          and hidden.name = filter_look_v1.name
+          and member.cursors_from is null;
         select false, false into is_behind, is_stocked;
         if p_upto is not null then
             select *

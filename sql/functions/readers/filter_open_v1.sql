@@ -6,9 +6,8 @@
 --             is_new  this call has created it
 -- Raises:     SQLSTATE 22R09; QG001 at the first pop if p_mode is 'existing'; those of
 --             filter_create_v1
--- Tables:     queues (read), those of filter_create_v1 and filter_reopen_v1
--- Locks:      at the first pop, that of readers_turn_v1, then those of filter_create_v1; or those
---             of filter_reopen_v1
+-- Tables:     queues (read), those of filter_create_v1
+-- Locks:      at the first pop, that of readers_turn_v1, then those of filter_create_v1
 create or replace function queen.filter_open_v1(
     p_queue text,
     p_group text,
@@ -24,26 +23,21 @@ set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force
 as $$
 declare
     c_name constant text := queen.name_filter_v1(p_queue, p_group);
-    v_hidden queen.queues;
     v_stored text;
 begin
     is_new := false;
     for v_try in 1 .. 2 loop
-        select * into v_hidden from queen.queues where queues.name = c_name;
-        name := v_hidden.name;
-        v_stored := coalesce(v_hidden.reads_where, '');
-        if found and v_stored <> p_condition then
+        select queues.name, coalesce(queues.reads_where, '')
+        into name, v_stored
+        from queen.queues
+        where queues.name = c_name;
+        if v_stored <> p_condition then
             raise exception 'the group "%" is filtered by another condition: %; send that one, '
                 'change it with POST /api/v1/consumer-groups/:group/subscription, or use '
                 'another group',
                 left(p_group, 64), coalesce(nullif(left(v_stored, 100), ''), '[]')
                 using errcode = '22R09';
-        elsif found then
-            perform queen.filter_reopen_v1(v_hidden)
-            from queen.log_group_v1(v_hidden.id, p_group) as member
-            where member.cursors_from is null;
-            return;
-        elsif p_condition is null then
+        elsif found or p_condition is null then
             return;
         elsif p_mode = 'existing' then
             raise exception 'the pop may not choose for its group' using errcode = 'QG001';

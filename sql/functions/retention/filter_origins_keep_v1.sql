@@ -2,8 +2,9 @@
 -- lease or a row with a segment of its own still refers to. It forgets all others.
 --
 -- Parameters: p_partition_id  of a hidden queue; p_end  the last offset to be deleted
--- Tables:     filter_origins (insert, delete), log_segments, log_jobs, log_groups (read)
--- Locks:      the group's cursor FOR UPDATE; the caller holds the partition
+-- Tables:     filter_origins (insert, delete), log_jobs (update), log_groups, those of
+--             filter_origin_v1 (read)
+-- Locks:      the group's cursor FOR UPDATE, and its rows; the caller holds the partition
 create or replace function queen.filter_origins_keep_v1(p_partition_id uuid, p_end bigint)
 returns void
 language plpgsql
@@ -22,32 +23,54 @@ begin
     from queen.log_cursors_lock_v1(array[p_partition_id], array[v_group.name]);
     v_leased := case
         when v_cursor.batch_end > v_cursor.committed
-            then int8range(v_cursor.committed, v_cursor.batch_end, '(]')
+            then int8range(
+                greatest(v_cursor.committed + 1, v_cursor.attempt_offset), v_cursor.batch_end, '[]')
         else 'empty'
     end;
+
+    -- Waiting replays move below zero, to stay in order with those that come later.
+    with waiting as materialized (
+        select job."offset", queen.filter_origin_v1(p_partition_id, job."offset") as origin
+        from queen.log_jobs job
+        where job.group_id = v_group.id
+          and job.partition_id = p_partition_id
+          and job."offset" between 0 and p_end
+          and (job.blob is not null and job.leased_at is null) is true
+    ), moved as (
+        update queen.log_jobs job
+        set "offset" = below
+        from waiting, queen.filter_offset_without_copy_v1(waiting.origin) as below
+        where job.group_id = v_group.id
+          and job.partition_id = p_partition_id
+          and job."offset" = waiting."offset"
+          and below is not null
+          and not exists (select from queen.job_row_v1(v_group.id, p_partition_id, below))
+        returning below, waiting.origin
+    )
+    insert into queen.filter_origins (partition_id, "offset", source_offset)
+    select p_partition_id, moved.below, moved.origin
+    from moved
+    on conflict
+    do nothing;
+    perform queen.retry_tallies_void_v1(v_group.id) where found;
+
+    insert into queen.filter_origins (partition_id, "offset", source_offset)
+    select p_partition_id, leased.off, origin
+    from (
+             select generate_series(lower(v_leased), least(upper(v_leased) - 1, p_end))
+             union all
+             select job."offset"
+             from queen.jobs_leased_v1(v_cursor.worker_id) as job
+             where job.partition_id = p_partition_id
+         ) as leased (off),
+         queen.filter_origin_v1(p_partition_id, leased.off) as origin
+    where origin is not null
+    on conflict
+    do nothing;
 
     delete from queen.filter_origins kept
     where kept.partition_id = p_partition_id
       and not v_leased @> kept."offset"
       and (select true from queen.job_row_v1(v_group.id, p_partition_id, kept."offset")) is null;
-    insert into queen.filter_origins (partition_id, "offset", source_offset)
-    select p_partition_id, copy.off, copy.origin
-    from queen.log_segments segment
-    cross join lateral (
-        select segment.base_offset + listed.place - 1 as off, listed.origin
-        from unnest(segment.source_offsets) with ordinality as listed (origin, place)
-    ) as copy
-    where (v_cursor.jobs_floor is not null or not isempty(v_leased))
-      and segment.partition_id = p_partition_id
-      and segment.base_offset <= p_end
-      and copy.off <= segment.end_offset
-      and (v_leased @> copy.off
-           or v_cursor.jobs_floor is not null
-              and (
-                  select job.blob is not null
-                  from queen.job_row_v1(v_group.id, p_partition_id, copy.off) as job
-              ))
-    on conflict
-    do nothing;
 end
 $$;

@@ -1,9 +1,9 @@
 -- filter_positions_v1: translates the offsets of the positions in hidden queues.
 --
 -- Parameters: p_positions  as positions_prepare_v1 returns them
--- Algorithm:  a position outside the judged range locks the group's place after other cursors. So
---             it can deadlock with retention, and then one of the two is repeated.
--- Tables, Locks: those of filter_restart_v1
+-- Algorithm:  a position outside the judged messages locks the group's place after other cursors.
+--             So it can deadlock with the keeper, and then one of the two is repeated.
+-- Tables, Locks: those of filter_move_v1
 create or replace function queen.filter_positions_v1(p_positions jsonb)
 returns jsonb
 language plpgsql
@@ -26,7 +26,7 @@ begin
         group by placed.queue_id
         order by placed.queue_id
     loop
-        perform queen.filter_restart_v1(hidden, v_hidden.partition_ids, v_hidden.targets)
+        perform queen.filter_move_v1(hidden, v_hidden.partition_ids, v_hidden.targets)
         from queen.queues hidden
         where hidden.id = v_hidden.id;
     end loop;

@@ -25,7 +25,8 @@ begin
                     'entries', array(
                         select jsonb_build_array(q.name, v_poll -> 'served' -> 1)
                         from queen.pop_labelled_queues_v1(
-                            v_poll ->> 'namespace', v_poll ->> 'task', c_most_labelled) as q
+                            v_poll ->> 'namespace', v_poll ->> 'task', v_poll -> 'served' ->> 1,
+                            c_most_labelled) as q
                     ));
         end if;
         v_polls := v_polls || v_poll;

@@ -76,6 +76,13 @@ describe("the offsets of a filtered group are the queue's", () => {
         assert.deepEqual([await once(ids[0], 2), await once(ids[1], 2), await once(ids[0], 1)], ['t', 'f', 't']);
     });
 
+    it("in a report of progress, which finds the group's lease", async () => {
+        const g = await start();
+        await g.push(['n0', 'y1']);
+        const { leaseId } = await g.take(['y1']);
+        assert.equal((await g.call('POST', `/api/v1/jobs/${g.queue}/y1/progress`, { leaseId, offset: 1, progress: 1 })).stored, false);
+    });
+
     it('after retention has deleted a leased message', async () => {
         const g = await start();
         await g.push(['n0', 'n1', 'y2', 'n3', 'y4']);
@@ -191,11 +198,12 @@ describe('the dead letters of a filtered group', () => {
         });
     }
 
-    it('keep their offsets when retention deletes the messages after a replay', async () => {
-        const g = await dead();
-        await g.call('POST', '/api/v1/dlq/replay', { queue: g.queue });
+    it('keep their offsets and their order when retention deletes the messages between two replays', async () => {
+        const g = await dead(), replay = () => g.call('POST', '/api/v1/dlq/replay', { queue: g.queue, limit: 1 });
+        await replay();
         await cutMessages(c.instance, g.queue, 'age');
-        assert.equal(shown((await g.take(['y1'])).messages), 'y1@1');
+        await replay();
+        for (const expected of ['y1@1', 'y3@3']) assert.equal(shown((await g.pop({ autoAck: true })).json.messages), expected);
     });
 
     it('count in an erase, as do its retries, and a clear drops their replays', async () => {

@@ -80,19 +80,41 @@ for (const [name, move] of Object.entries(MOVES)) {
             await g.take(['y2', 'y3']);
         });
 
-        it('loses no retry and no replay when the copying starts again', async () => {
+        it('keeps its retries, its completed messages and its earlier matches after passing the keeper', async () => {
             const g = await FilteredGroup.start(c.queen, { retryMode: 'later', retryDelay: 3600000 });
             await g.push(['y0', 'y1']);
-            await (await g.take(['y0', 'y1'])).ack([['y0', 'dlq'], ['y1', 'failed']]);
+            await (await g.take(['y0', 'y1'])).ack([['y0', 'failed'], ['y1', 'completed']]);
             await holdCopying(c.instance, g.queue, true);
             await g.push(['y2', 'y3', 'y4']);
+            await move(g, 5);
             await move(g, 4);
             await holdCopying(c.instance, g.queue, false);
-            await g.call('POST', '/api/v1/dlq/replay', { queue: g.queue });
+            await g.take(['y4'], AUTO);
+            await g.call('POST', '/api/v1/consumer-groups/g/subscription', { queue: g.queue, where: "data.k = 'n'" });
             await move(g, 3);
-            const received = [];
-            for (let messages; (messages = (await g.pop(AUTO)).json.messages).length > 0;) received.push(...messages.map((m) => `${m.transactionId}@${m.offset}`));
-            assert.deepEqual(received.sort(), ['y0@0', 'y1@1', 'y2@2', 'y3@3', 'y4@4']);
+            await g.take(['y3', 'y4'], { ...AUTO, where: undefined });
+            assert.equal((await g.depth()).waitingRetries, 1);
+        });
+
+        it('goes before its start without doubling a replay', async () => {
+            const g = await filled(['y0']);
+            await g.take([], NEW);
+            await g.push(['y1']);
+            await (await g.take(['y1'])).ack([['y1', 'dlq']]);
+            await holdCopying(c.instance, g.queue, true);
+            await move(g, 0);
+            await g.call('POST', '/api/v1/dlq/replay', { queue: g.queue });
+            await holdCopying(c.instance, g.queue, false);
+            await g.take(['y0', 'y1'], AUTO);
+            await g.take([]);
+        });
+
+        it('holds after its cursors were deleted', async () => {
+            const g = await filled(['y0']);
+            await g.take([], NEW);
+            await g.call('DELETE', `${g.path}?deleteMetadata=false`);
+            await move(g, 0);
+            await g.take(['y0']);
         });
     });
 }

@@ -82,6 +82,7 @@ describe('a condition that may be misread', () => {
         for (const step of [...ODD_STEPS, ...PLAIN_STEPS]) {
             const stored = rest(step), quoted = rest(`'${step}'`), shown = ODD_STEPS.includes(step) ? quoted : stored;
             const { queue } = await FilteredGroup.start(c.queen), reader = await newQueue(c.queen, { from: [{ queue, where: WHERE }, source], where: WHERE });
+            if (!/['"]/.test(step)) await storeReaderOptions(c.instance, reader, { where: WHERE, partitionBy: `data.x.${step}` });
             await storeConditionsAndUpgrade(c.instance, [queue, reader], WHERE, stored);
             await new FilteredGroup(c.queen, queue).take([], { where: quoted });
             const { queues } = (await c.queen.get(`/api/v1/export?queue=${reader}`)).json;

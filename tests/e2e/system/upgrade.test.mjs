@@ -83,7 +83,7 @@ for (const commit of RELEASES) {
 
         it('its schema while a host of that release is connected', () => {
             assert.match(migration.output, /too old for the new schema. Nothing was changed. Stop Queen/);
-            assert.match(migration.output, statesRevision ? /revision \d+/ : /a release before 2.0.0 from a local socket/);
+            assert.match(migration.output, statesRevision ? /Connected: \S+ from a local socket/ : /a release before 2.0.0 from a local socket/);
             assert.deepEqual([migration.code, migration.changed], [1, false]);
         });
 

@@ -52,14 +52,14 @@ declare
     c_cursor constant queen.log_consumers := (select c from queen.log_cursor_v1(c_id, c_group) as c);
     c_next constant bigint := greatest(c_cursor.committed + 1, (select log_start from queen.log_partition_v1(c_id)));
 begin
-    if c_dice between 40 and 91 and p_queue = 'filtered' then
+    if c_dice between 40 and 91 and p_queue = 'filtered' and c_id is not null then
         perform pg_temp.judge(p_queue) where random() < 0.7;
         p_queue := queen.queue_serving_v1(p_queue, c_group);
     end if;
     case
     when c_dice < 28 or c_id is null then
         perform pg_temp.push(p_queue, c_partition, array(select 'm' || c_last + n from generate_series(1, 1 + floor(random() * 3)::int) as n));
-    when c_dice < 38 then perform pg_temp.age(p_queue, c_partition, '1 hour');
+    when c_dice < 38 then perform pg_temp.age(name, c_partition, '1 hour') from queen.queues where id = any (queen.queue_with_filters_v1(p_queue));
     when c_dice < 39 then perform queen.queue_clear_v2(p_queue, c_partition, '', null, p_counts => true);
     when c_dice < 40 then perform pg_temp.upkeep();
     when c_dice < 66 then perform pg_temp.pop(p_queue, 'w', 1 + floor(random() * 9)::int, 5, c_group, p_auto => true);
