@@ -37,6 +37,10 @@ begin
     where q.name = p_queue
     group by g.id;
     if coalesce(v_ids, '{}') = '{}' then
+        select false, 0 -- a filtered group has had no match in this partition
+        into ended, redelivered
+        from queen.queues q, queen.log_catalog_named_v1(q.filter_of, p_partition)
+        where q.name = p_queue;
         return;
     end if;
     ended := false;

@@ -20,6 +20,7 @@ returns void
 language plpgsql
 as $$
 declare
+    c_queue constant queen.queues := (select q from queen.log_queue_of_v1(p_partition_id) as q);
     v_ids uuid[];
     v_groups text[];
     v_cursors queen.log_consumers[];
@@ -36,9 +37,9 @@ begin
     then -- also without such a cursor, because open rows lie behind theirs
         perform queen.group_losses_note_v1(p_partition_id, p_end);
     end if;
-    if queen.partition_shown_v1(p_partition_id) = p_partition_id then
+    if c_queue.filtered_groups is not null then
         perform queen.filter_copies_cut_v1(p_partition_id, p_end, p_aged);
-    else
+    elsif c_queue.filter_of is not null then
         perform queen.filter_origins_keep_v1(p_partition_id, p_end);
     end if;
     if v_ids is null then
@@ -74,7 +75,7 @@ begin
     where c.ctid = r.place
       and c.batch_end between c.committed + 1 and p_end
       and c.handoff_from is null
-      and (select queen.sqs_is_fifo_v1(row(q.*)) from queen.log_queue_of_v1(p_partition_id) as q);
+      and queen.sqs_is_fifo_v1(c_queue);
 
     insert into queen.log_old_txns (partition_id, base_offset, end_offset, blob)
     select s.partition_id, s.base_offset, s.end_offset, s.blob

@@ -10,7 +10,8 @@
 --             do not move: a pop steps over the gap. Where somebody else deleted all segments,
 --             oldest_live_at is cleared, or the partition would be found due for ever.
 -- Tables:     log_segments (delete), log_partitions (update), those of log_retention_cursors_v1, job_records_add_v1 and jobs_delete_v1
--- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of log_retention_cursors_v1 and jobs_delete_v1.
+-- Locks:      the partition's row in log_partitions FOR NO KEY UPDATE SKIP LOCKED, then those of
+--             filter_copies_hold_v1, log_retention_cursors_v1 and jobs_delete_v1.
 create or replace function queen.log_retention_cut_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int,
                                                       out segments bigint, out messages bigint)
@@ -28,7 +29,8 @@ begin
        and exists (select from queen.log_segments s where s.partition_id = p_partition_id) then
         return;
     end if;
-    if queen.log_partitions_lock_v1(array[p_partition_id], false) = '{}' then
+    if queen.log_partitions_lock_v1(array[p_partition_id], false) = '{}'
+       or not queen.filter_copies_hold_v1(p_partition_id) then
         return;
     end if;
     v_end := queen.log_retention_end_v1(p_partition_id, p_before, p_completed_before, p_max_segments);

@@ -34,9 +34,11 @@ begin
         )
         select d.id, now() - make_interval(secs => d.age) as cutoff
         from (select w.id, w.age
-              from (select q.id as queue_id,
+              from (select l.queue_id,
                            greatest(q.dedup_window_seconds, q.completed_retention_seconds, 900) as age
-                    from live l join queen.queues q on q.id = l.queue_id) as k
+                    from live l
+                    join queen.queues own on own.id = l.queue_id
+                    join queen.queues q on q.id = coalesce(own.filter_of, own.id)) as k
               cross join lateral (
                   select x.id, k.age, x.oldest_txn_at from queen.log_catalog x
                   where x.queue_id = k.queue_id

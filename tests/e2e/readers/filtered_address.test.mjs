@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FilteredGroup, MATCH, WHERE } from '../../lib/filters.mjs';
-import { cutMessages, forgetFilteredGroups } from '../../lib/internals/filters.mjs';
+import { hold } from '../../lib/hold.mjs';
+import { passHours } from '../../lib/internals/clock.mjs';
+import { cutMessages, forgetFilteredGroups, lockFilterSql, storedCopies } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { entries, popList } from '../../lib/lists.mjs';
 import { Batch, unique, useQueen } from '../../lib/queen.mjs';
@@ -224,5 +226,37 @@ describe('the dead letters of a filtered group', () => {
         const [{ id }] = (await json(`resources/queues/${g.queue}`)).partitions, file = (name) => c.queen.post(`/api/v1/messages/${id}/${name}/dlq`, { consumerGroup: 'g' });
         assert.deepEqual([(await file('n0')).status, (await file('y1')).status, shown(await letters(g))], [409, 200, 'y1@1']);
         assert.deepEqual((await g.take(['y2'], { where: WHERE })).messages[0].data, MATCH);
+    });
+});
+
+describe('as for any group', () => {
+    it('no lease ends in a partition that has had no match', async () => {
+        const g = await start();
+        await g.push(['n0']);
+        assert.equal((await g.call('POST', 'partitions/P/end-lease')).ended, false);
+        assert.equal((await c.queen.post(`${g.path}/partitions/other/end-lease`, {})).status, 404);
+    });
+
+    for (const [what, lockSql] of Object.entries(lockFilterSql)) {
+        it(`retention passes over a partition while another call holds ${what}`, async () => {
+            const g = await start();
+            await g.push(['n0', 'y1']);
+            await g.take(['y1'], { autoAck: true });
+            const release = await hold(c.instance, lockSql(g.queue));
+            await cutMessages(c.instance, g.queue, 'age');
+            await release();
+            assert.equal(await storedCopies(c.instance, g.queue), 1);
+            await cutMessages(c.instance, g.queue, 'age');
+            assert.equal(await storedCopies(c.instance, g.queue), 0);
+        });
+    }
+
+    it("an ack finds a deleted message's id for as long as the queue's dedup window", async () => {
+        const g = await start({ dedupWindowSeconds: 86400 });
+        await g.push(['y0']);
+        const [{ transactionId, partitionId }] = (await g.take(['y0'], { autoAck: true })).messages;
+        await cutMessages(c.instance, g.queue, 'age');
+        await passHours(c.instance, 1);
+        assert.match((await c.queen.ack({ transactionId, partitionId, consumerGroup: 'g', status: 'failed' })).json[0].error, /^already committed/);
     });
 });

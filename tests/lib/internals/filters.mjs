@@ -57,3 +57,10 @@ export async function forgetFilteredGroups(instance) {
         language sql stable as 'select 0::bigint, null::text where false'`);
     return () => instance.psql(original);
 }
+
+/** What a keeper's commit and a filtered group's ack hold while they run. */
+export const lockFilterSql = {
+    'the partitions of the copies': (queue) => `select from queen.log_partitions where queue_id in ${hiddenOf(queue)} for no key update`,
+    "the group's cursors": (queue) => `select from queen.log_consumers
+        where partition_id in (select id from queen.log_catalog where queue_id in ${hiddenOf(queue)}) for update`,
+};
