@@ -1760,6 +1760,8 @@ paths:
                         name: {type: string}
                         queueMode: {type: boolean}
                         reader: {$ref: '#/components/schemas/GroupReader'}
+                        filtered: {type: boolean, description: Present only for a filtered group.}
+                        where: {type: string, description: The condition of a filtered group.}
                         pending: {type: integer}
                         partitionsPending: {type: integer}
                         leases: {type: integer}
@@ -1823,6 +1825,7 @@ paths:
                           properties:
                             from: {type: integer}
                             to: {type: integer}
+                            offsets: {type: array, items: {type: integer}, description: 'The first 100, if other messages lie between them, as for a filtered group.'}
                             otherPartitions: {type: integer}
                             headOnly: {type: boolean}
                         lastError:
@@ -6871,7 +6874,7 @@ components:
     AckUnstarted: {type: boolean, description: 'With retry: the consumer has not started the message, so this delivery counts as no attempt.'}
     KeepId: {type: boolean, description: 'The copy keeps the transactionId of the dead letter. It implies onlyFailedGroup.'}
     OwnOptionsByGroup: {type: object, additionalProperties: {type: object}, description: 'The own options of each group, by its name. Absent if no group has any.'}
-    RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute.'}
+    RetainedBytes: {type: integer, description: 'The compressed size of the stored messages. With retentionBytes in effect, it is counted every RETENTION_INTERVAL. Otherwise it is estimated once a minute. It includes the copies that filtered groups store, which do not count towards retentionBytes.'}
     OnlyFailedGroup: {type: boolean, description: 'Only the group of the dead letter receives the copy. That group must be subscribed, and no destination may be given. It gets the replays of a partition by offset, in turns with newer messages. Without it, a single replay into a queue with retentionKeepLast gets a warning.'}
     NameOrEmpty: {type: string, maxLength: 512, pattern: '^[^\x00]*$'}
     EphemeralName: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00-\x1f]*$'}

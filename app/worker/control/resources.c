@@ -20,17 +20,15 @@ PG_STATEMENT(queues_statement, "queues_list",
 PG_STATEMENT(queue_statement, "queue_get", "select queen.queue_get_v1($1, $2, $3)", PG_TEXT,
              PG_INT4, PG_INT4);
 
-PG_STATEMENT(depth_statement, "queue_depth",
-             "select queen.queue_depth_v1(queen.queue_serving_v1($1, $2), $2, $3, $4)", PG_TEXT,
+PG_STATEMENT(depth_statement, "queue_depth", "select queen.queue_depth_v1($1, $2, $3, $4)", PG_TEXT,
              PG_TEXT, PG_INT4, PG_INT4);
 
-PG_STATEMENT(releasing_statement, "queue_depth_releasing",
-             "select queen.json_extend_v1(queen.queue_depth_v1(queen.queue_serving_v1($1, $2), $2, "
-             "$3, $4)::json,"
-             " json_build_object("
-             "'releasing', queen.job_flows_releasing_v1($1, coalesce(nullif($2, ''), "
-             "'__QUEUE_MODE__'))))::text",
-             PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
+PG_STATEMENT(
+    releasing_statement, "queue_depth_releasing",
+    "select queen.json_extend_v1(queen.queue_depth_v1($1, $2, $3, $4)::json, json_build_object("
+    "'releasing', queen.job_flows_releasing_v1($1, coalesce(nullif($2, ''), "
+    "'__QUEUE_MODE__'))))::text",
+    PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(overview_statement, "overview", "select queen.overview_v1()");
 

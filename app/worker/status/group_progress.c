@@ -17,8 +17,7 @@ PG_STATEMENT(progress_statement, "group_progress",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_INT4);
 
 PG_STATEMENT(history_statement, "group_lag_history",
-             "select queen.group_lag_history_v1($1, queen.queue_serving_v1($2, $1), $3)", PG_TEXT,
-             PG_TEXT, PG_INT4);
+             "select queen.group_lag_history_v1($1, $2, $3)", PG_TEXT, PG_TEXT, PG_INT4);
 
 /* Places in call.text. */
 enum { GROUP, QUEUE, PARTITION, SEARCH, SORT };

@@ -21,8 +21,8 @@ as $$
 declare
     v_queues constant uuid[] := array(
         select queues.id
-        from queen.queues
-        where (p_queue = '' or queues.name = p_queue) and queen.scope_lists_v1(queues.name)
+        from queen.visible_queues_v1() as queues
+        where p_queue = '' or queues.name = p_queue
         order by queues.name
     );
     c_first constant bigint := p_limit::bigint + p_offset;
@@ -115,7 +115,7 @@ begin
         cross join lateral queen.log_partition_v1(page.id) as stored
         join queen.queues on queues.id = stored.queue_id
         cross join lateral queen.partition_shown_load_v1(
-            page.id, queues.filtered_groups is not null, p_has_dead => p_count) as figures
+            page.id, queues, p_has_dead => p_count) as figures
     );
 end
 $$;

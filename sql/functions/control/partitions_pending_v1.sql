@@ -3,8 +3,7 @@
 --
 -- Parameters: p_search  see listing_finds_v1
 -- Algorithm:  they are among the active ones, or among the resting ones that no group reads.
---             A partition comes again with the backlog of its filtered groups.
--- Tables:     log_catalog, log_work, those of queue_idle_v1 and partition_load_v2 (read)
+-- Tables:     log_catalog, log_work, queues, those of the functions called (read)
 -- Locks:      none
 create or replace function queen.partitions_pending_v1(
     p_queue_id uuid, p_search text, p_limit bigint
@@ -13,12 +12,10 @@ returns table (id uuid, name text, pending bigint)
 language sql stable
 as $$
     select l.partition_id, l.partition, l.pending
-    from queen.log_active_v1(p_queue_id) as a, queen.partition_load_v2(a.id) as l
-    where l.pending > 0 and queen.listing_finds_v1(l.partition, p_search)
-    union all
-    select l.partition_id, l.partition, l.pending
-    from queen.filter_active_v1(p_queue_id) as a, queen.partition_shown_load_v1(a.id, true) as l
-    where l.pending > 0 and queen.listing_finds_v1(l.partition, p_search)
+    from queen.queues q,
+         queen.shown_active_v1(p_queue_id) as a,
+         queen.partition_shown_load_v1(a.id, q) as l
+    where q.id = p_queue_id and l.pending > 0 and queen.listing_finds_v1(l.partition, p_search)
     union all
     (
         select k.id, queen.partition_label_v1(k.name), k.total

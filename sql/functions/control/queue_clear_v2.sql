@@ -45,7 +45,7 @@ declare
     v_epoch bigint;
     v_held int := 0;
     v_more boolean;
-    v_has_filters boolean;
+    v_row queen.queues;
 begin
     -- 1. Drop the held jobs first. If some are left, the next step starts here again.
     if p_partition in ('', 'Default') and p_from = '' then
@@ -143,11 +143,11 @@ begin
     perform queen.await_standby_v1();
 
     -- 5. Delete their messages. skipped is the difference in pending messages before and after.
-    v_has_filters := exists (select from queen.queues where queues.filter_of = v_queue);
+    select * into v_row from queen.queues where queues.id = v_queue;
     skipped := (
         select coalesce(sum(figures.pending), 0)
         from unnest(v_ids) as chosen (id),
-             queen.partition_shown_load_v1(chosen.id, v_has_filters) as figures
+             queen.partition_shown_load_v1(chosen.id, v_row) as figures
     );
     select v_held + step.cleared,
            least(
@@ -159,12 +159,12 @@ begin
                ))
     into cleared, next
     from queen.log_clear_v1(v_ids, p_all => true, p_step => p_step) as step;
-    perform queen.filter_copies_clear_v1(v_ids) where v_has_filters;
+    perform queen.filter_copies_clear_v1(v_ids) where v_row.filtered_groups is not null;
     skipped := skipped
         - (
             select coalesce(sum(figures.pending), 0)
             from unnest(v_ids) as chosen (id),
-                 queen.partition_shown_load_v1(chosen.id, v_has_filters) as figures
+                 queen.partition_shown_load_v1(chosen.id, v_row) as figures
         );
 end
 $$;

@@ -20,14 +20,18 @@ as $$
         'effectivePending', case when c.conflates then s.partitions_pending else s.pending end,
         'effectiveReady', case when c.conflates then s.partitions_ready else s.ready end,
         'partitions', (select coalesce(json_agg(json_build_object(
-                                  'partition', p.partition, 'pending', p.pending, 'processing', p.processing,
-                                  'ready', greatest(p.ready - coalesce((d.jobs ->> k.id::text)::bigint, 0), 0)) order by p.partition), '[]')
-                       from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k,
-                            queen.partition_shown_load_v1(k.id, q.filtered_groups is not null, nullif(p_group, '')) as p)),
+                                  'partition', queen.partition_label_v1(k.name), 'pending', coalesce(p.pending, 0), 'processing', coalesce(p.processing, 0),
+                                  'ready', greatest(p.ready - coalesce((d.jobs ->> k.id::text)::bigint, 0), 0)) order by queen.partition_label_v1(k.name)), '[]')
+                       from queen.log_catalog_page_v1(shown.id, '', p_limit, p_offset) as k
+                       cross join lateral (select case when q.id = shown.id then k.id
+                                                       else (select x.id from queen.log_catalog_named_v1(q.id, k.name) as x) end offset 0) as stored (id)
+                       left join lateral queen.partition_shown_load_v1(stored.id, q, nullif(p_group, '')) as p on true)),
         case when s.retrying > 0 then json_build_object('waitingRetries', s.retrying) end),
-        queen.job_held_json_v1(q.name)),
-        queen.json_join_v1(queen.filter_json_v1(q), queen.group_losses_json_v1(q.id, p_group)))::text
-    from queen.queues q
+        queen.job_held_json_v1(shown.name)),
+        queen.json_join_v1(served.marks, queen.group_losses_json_v1(q.id, p_group)))::text
+    from queen.queues shown
+    cross join lateral queen.served_groups_v1(shown, p_group) as served
+    join queen.queues q on q.id = served.serving_id
     left join queen.consumer_groups_metadata m on m.queue_id = q.id and m.consumer_group = p_group
     cross join lateral (select queen.group_conflates_v1(m) as conflates) as c
     cross join lateral ( -- by partition, the jobs that delayedProcessing holds for the group, or for the one that has the most
@@ -53,5 +57,5 @@ as $$
               select f.pending, f.processing, f.ready, f.retrying, f.partitions_pending, f.partitions_ready
               from queen.queue_filter_load_v1(q.id) as f
               where q.filtered_groups is not null and p_group = '') as t) as s
-    where q.name = p_queue;
+    where shown.name = p_queue;
 $$;

@@ -21,7 +21,7 @@ as $$
             queen.load_json_v1(t.total, t.pending, t.processing, t.completed, t.dead),
             (select json_build_object('unread', case when s.subscribed then 0 else coalesce(t.pending, 0) end)
              from queen.queue_is_subscribed_v1(q.id) as s)),
-        'retainedBytes', (select r.bytes from queen.queue_retained_v1(q.id) as r),
+        'retainedBytes', (select r.bytes from queen.queue_retained_v1(q) as r),
         'segments', json_build_object('segments', coalesce(u.segments, 0), 'messages', coalesce(t.total, 0))),
         (select json_build_object('cleanup', c) from queen.queue_cleanup_json_v1(q, t.partitions) as c where c is not null)),
         queen.job_held_json_v1(q.name)),
@@ -37,6 +37,6 @@ as $$
                                                greatest(p.total - p.pending - p.dead, 0), p.dead),
                    'oldestMessage', queen.time_text_v1(p.oldest)::json,
                    'newestMessage', queen.time_text_v1(p.newest)::json) order by p.partition) as partitions
-        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_shown_load_v1(k.id, q.filtered_groups is not null) as p) as l
+        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_shown_load_v1(k.id, q) as p) as l
     where q.name = p_queue;
 $$;

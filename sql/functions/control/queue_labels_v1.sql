@@ -15,7 +15,7 @@ as $$
     from (select q.label, count(*) as queues, coalesce(sum(l.partitions), 0) as partitions,
                  coalesce(sum(l.total), 0) as total, coalesce(sum(l.pending), 0) as pending
           from (select x.id, case p_label when 'namespace' then x.namespace else x.task end as label
-                from queen.queues x where queen.scope_lists_v1(x.name)) as q
+                from queen.visible_queues_v1() as x) as q
           left join queen.queue_load_v1(array(select queen.scope_queue_ids_v1())) as l on l.queue_id = q.id
           where q.label <> ''
           group by q.label

@@ -11,7 +11,7 @@ returns table (
     ready bigint,
     retrying bigint,
     open bigint,
-    dead bigint,
+    consumed bigint,
     oldest timestamptz
 )
 language plpgsql stable
@@ -21,9 +21,9 @@ as $$
 begin
     return query
     select load.pending + coalesce(place.lag, 0), load.processing, load.ready, load.retrying,
-           load.open, load.dead, load.oldest
+           load.open, load.consumed, load.oldest
     from queen.filter_partitions_v1(p_partition_id) as copies
-    cross join lateral queen.partition_load_v2(copies.id) as load
+    cross join lateral queen.partition_load_v2(copies.id, p_has_dead => false) as load
     left join lateral queen.cursor_lag_v1(
         p_partition_id, queen.filter_place_v1(copies.consumer_group)) as place on true;
 end

@@ -11,7 +11,8 @@ returns table (
     retrying bigint,
     partitions_pending bigint,
     partitions_ready bigint,
-    dead bigint
+    completed bigint,
+    consumed bigint
 )
 language plpgsql stable
 rows 1
@@ -24,14 +25,20 @@ begin
            coalesce(sum(shown.ready - own.ready), 0)::bigint,
            coalesce(sum(shown.retrying - own.retrying), 0)::bigint,
            count(*) filter (where shown.pending > 0 and own.pending = 0),
-           count(*) filter (where shown.ready > 0 and own.ready = 0),
+           coalesce(sum(least(shown.ready, 1) - least(own.ready, 1)), 0)::bigint,
+           coalesce(
+               sum(greatest(own.total - own.dead - shown.pending, 0)
+                   - greatest(own.total - own.dead - own.pending, 0)),
+               0)::bigint,
            (
-               select coalesce(sum(filed.letters), 0)::bigint
-               from queen.queues hidden, queen.queue_dead_v1(hidden.id) as filed
-               where hidden.filter_of = p_queue_id
+               select coalesce(sum(load.consumed), 0)::bigint
+               from queen.queue_load_v1(
+                   array(select id from queen.queues where queues.filter_of = p_queue_id)) as load
            )
-    from queen.filter_active_v1(p_queue_id) as active,
-         queen.partition_load_v2(active.id, null, false) as own,
-         queen.partition_shown_load_v1(active.id, true, null, false) as shown;
+    from queen.queues,
+         queen.filter_active_v1(p_queue_id) as active,
+         queen.partition_load_v2(active.id) as own,
+         queen.partition_shown_load_v1(active.id, queues, null, false) as shown
+    where queues.id = p_queue_id;
 end
 $$;

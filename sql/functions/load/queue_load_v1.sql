@@ -25,7 +25,7 @@ begin
               select 1, l.total, l.pending, l.processing, greatest(l.total - l.pending - l.dead, 0), l.dead, l.consumed, l.pushed, l.open
               from queen.log_active_v1(q.id) as a, queen.partition_load_v2(a.id, null, d.letters > 0) as l
               union all
-              select 0, 0, f.pending, f.processing, -f.pending - f.dead, f.dead, 0, 0, 0
+              select 0, 0, f.pending, f.processing, f.completed, 0, f.consumed, 0, 0
               from queen.queue_filter_load_v1(q.id) as f
               where exists (select from queen.queues h where h.filter_of = q.id)) as s) as t
     where t.partitions > 0;

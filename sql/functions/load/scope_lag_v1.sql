@@ -15,13 +15,13 @@ as $$
                    'median', percentile_disc(0.5) within group (order by m.value),
                    'min', min(m.value),
                    'max', max(m.value)) as summary
-        from queen.queues q
-        cross join lateral queen.log_active_v1(q.id) as a
+        from queen.visible_queues_v1() as q
+        cross join lateral queen.served_groups_v1(q) as served
+        cross join lateral queen.log_active_v1(served.serving_id) as a
         cross join lateral queen.present_lag_v1(a.id) as c
         cross join lateral (
             values ('time', queen.seconds_since_v1(c.oldest)), ('offset', c.lag)
         ) as m (measure, value)
-        where queen.scope_has_v1(q.name)
         group by m.measure
     ) as t;
 $$;

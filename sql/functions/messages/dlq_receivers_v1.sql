@@ -10,9 +10,10 @@ language sql stable
 as $$
     select json_agg(g.consumer_group order by g.consumer_group)::text
     from queen.queues q
-    join queen.consumer_groups_metadata g on g.queue_id = q.id
-    where q.id = any (queen.queue_with_filters_v1(p_queue))
-      and queen.group_is_listed_v1(q.name, g.consumer_group)
+    cross join queen.served_groups_v1(q) as s
+    join queen.consumer_groups_metadata g on g.queue_id = s.serving_id
+    where q.name = p_queue
+      and queen.group_is_served_v1(s.serving, g.consumer_group)
       and g.consumer_group is distinct from p_except
       and g.by_labels is not true;
 $$;

@@ -10,8 +10,8 @@ language sql stable
 as $$
     select coalesce(bool_or(m.consumer_group = '__QUEUE_MODE__'), false),
            count(distinct m.consumer_group) filter (where m.consumer_group <> '__QUEUE_MODE__')
-    from queen.queues q
+    from queen.visible_queues_v1() as q
     join queen.consumer_groups_metadata m on m.queue_id = q.id and m.by_labels is not true
     where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-      and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name);
+      and (p_task = '' or q.task = p_task);
 $$;

@@ -20,8 +20,8 @@ declare
 begin
     for v_queue in
         select *
-        from queen.queues q
-        where (p_queues is null or q.name = any (p_queues)) and queen.scope_lists_v1(q.name)
+        from queen.visible_queues_v1() as q
+        where p_queues is null or q.name = any (p_queues)
         order by q.name collate "C"
     loop
         queue_name := v_queue.name;

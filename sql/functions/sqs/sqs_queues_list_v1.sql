@@ -31,12 +31,11 @@ begin
     end if;
     return query
     select n.plain, encode(convert_to(n.plain, 'UTF8'), 'hex')
-    from queen.queues q, queen.name_plain_v1(q.name) as n (plain)
+    from queen.visible_queues_v1() as q, queen.name_plain_v1(q.name) as n (plain)
     where (octet_length(q.name) > 512) = c_is_wrapped
       and q.name collate "C" >= c_start
       and q.name collate "C" > v_after
       and q.name collate "C" < c_end
-      and queen.scope_lists_v1(q.name)
       and n.plain <> ''
       and starts_with(n.plain, p_prefix)
       and (q.sqs_closed_until > now()) is not true

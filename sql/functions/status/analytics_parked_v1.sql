@@ -46,8 +46,7 @@ as $$
     ), points as materialized (
         select k.bucket, queen.name_plain_v1(q.name) as name, k.host, k.worker, k.polls
         from peaks k
-        join queen.queues q on q.id = k.id
-        where queen.scope_lists_v1(q.name)
+        join queen.visible_queues_v1() as q on q.id = k.id
         order by 1 desc, 2, 3, 4
         limit p_limit
         offset p_offset

@@ -18,8 +18,8 @@ as $$
                  round(avg(m.lag_avg_ms)) as lag_avg_ms, max(m.lag_max_ms) as lag_max_ms
           from queen.time_window_v1(p_from, p_to, interval '1 hour') as w
           join queen.queue_metrics_minute m on m.minute >= date_trunc('minute', w.since) and m.minute <= w.until
-          join queen.queues q on q.id = m.queue_id
-          where (p_queue = '' or q.name = p_queue) and queen.scope_lists_v1(q.name)
+          join queen.visible_queues_v1() as q on q.id = m.queue_id
+          where p_queue = '' or q.name = p_queue
           group by 1, 2, 3
           order by 1 desc, 3
           limit p_limit offset p_offset) as t;

@@ -21,8 +21,8 @@ as $$
                round(avg(m.lag_avg_ms)) as lag_avg_ms, max(m.lag_max_ms) as lag_max_ms
         from w
         join queen.queue_metrics_minute m on m.minute >= date_trunc('minute', w.since) and m.minute <= w.until
-        join queen.queues q on q.id = m.queue_id
-        where (p_queue = '' or q.name = p_queue) and queen.scope_lists_v1(q.name)
+        join queen.visible_queues_v1() as q on q.id = m.queue_id
+        where p_queue = '' or q.name = p_queue
         group by 1, 2
         order by 1 desc, 2
         limit p_limit offset p_offset

@@ -48,7 +48,7 @@ as $$
         'queues', (select coalesce(json_agg(json_build_object(
             'queueName', t.name, 'popCount', t.consumed, 'avgLagMs', t.lag_avg_ms, 'maxLagMs', t.lag_max_ms) order by t.name), '[]')
             from (select q.name, sum(x.consumed) as consumed, round(avg(x.lag_avg_ms)) as lag_avg_ms, max(x.lag_max_ms) as lag_max_ms
-                  from queues x join queen.queues q on q.id = x.queue_id and q.filter_of is null
+                  from queues x join queen.visible_queues_v1(p_all_tenants => true) as q on q.id = x.queue_id
                   group by q.name order by q.name limit 1000) as t),
         'summary', (select json_build_object(
             'totalPushMessages', coalesce(sum(p.push_messages), 0), 'totalPopMessages', coalesce(sum(p.pop_messages), 0),
@@ -56,7 +56,7 @@ as $$
             'totalPopRequests', coalesce(sum(p.pop_requests), 0), 'totalAckRequests', coalesce(sum(p.ack_requests), 0),
             'totalDbErrors', coalesce(sum(p.database_errors), 0), 'totalAckFailed', coalesce(sum(p.ack_failed), 0),
             'totalDlq', coalesce(sum(p.dead), 0),
-            'pendingMessages', (select coalesce(sum(l.pending), 0) from queen.queue_load_v1(array(select q.id from queen.queues q where q.filter_of is null)) as l))
+            'pendingMessages', (select coalesce(sum(l.pending), 0) from queen.queue_load_v1(array(select id from queen.visible_queues_v1(p_all_tenants => true))) as l))
             from points p))::text
     from w;
 $$;

@@ -32,9 +32,13 @@ declare
         'group_paused, dead_letters, retries_waiting}';
 begin
     return (
-        -- 1. Take the queues that the caller may see.
+        -- 1. Take the queues that the caller may see, and those that serve their groups.
         with own_queues as materialized (
-            select queues.* from queen.queues where queen.scope_has_v1(queues.name)
+            select * from queen.visible_queues_v1()
+        ),
+        served as materialized (
+            select queue.name, found.serving_id, found.place
+            from own_queues as queue, queen.served_groups_v1(queue) as found
         ),
         -- 2. Judge each cursor with pending messages, unless its queue is paused.
         cursors as (
@@ -80,11 +84,12 @@ begin
             cross join lateral (
                 select c_now - queen.queue_patience_v1(queue) as late offset 0
             ) as patience
+            cross join lateral queen.served_groups_v1(queue) as served
             cross join lateral (
                 select *
-                from queen.why_cursors_v2(queue.id, c_now)
+                from queen.why_cursors_v2(served.serving_id, c_now)
                 where queue.paused is not true
-                  and exists (select from queen.log_listed_v1(queue.id, 0))
+                  and exists (select from queen.log_listed_v1(served.serving_id, 0))
                 offset 0
             ) as consumer
             cross join lateral queen.why_crash_loop_v1(
@@ -105,11 +110,14 @@ begin
                 where flow_jobs.state = 'failed' and flow_jobs.ended_at is not null
             )
         ),
-        -- 3a. Find the reading queues that a fault holds up.
+        -- 3a. Find the readers that a fault holds up.
         stuck as materialized (
-            select queue.name, held.*
-            from own_queues as queue, queen.why_readers_stuck_v1(queue) as held
-            where queue.id in (select link.reader_id from queen.queue_sources link)
+            select served.name, held.source, held.obstacle, held.lag, held.oldest,
+                   coalesce(served.place, queen.reader_group_v1(served.name)) as consumer_group
+            from served
+            join queen.queues on queues.id = served.serving_id
+            cross join queen.why_readers_stuck_v1(queues) as held
+            where served.serving_id in (select link.reader_id from queen.queue_sources link)
         ),
         -- 4. Collect the findings.
         findings (state, queue, consumer_group, count, since) as materialized (
@@ -129,16 +137,15 @@ begin
             union all
             -- 4b. Each group's most urgent cursor state, its waiting retries and its failing jobs.
             (
-                select distinct on (cursors.name, cursors.consumer_group)
-                       cursors.state, cursors.name, cursors.consumer_group,
+                select distinct on (cursors.name, shown.name)
+                       cursors.state, cursors.name, shown.name,
                        sum(cursors.pending), min(cursors.oldest)
-                from cursors
+                from cursors, queen.filter_group_v1(cursors.consumer_group) as shown (name)
                 where cursors.state is not null
                   and (cursors.name, cursors.consumer_group)
                       not in (select stuck.source, stuck.consumer_group from stuck)
-                group by cursors.name, cursors.consumer_group, cursors.state
-                order by cursors.name, cursors.consumer_group,
-                         array_position(c_urgency, cursors.state)
+                group by cursors.name, shown.name, cursors.state
+                order by cursors.name, shown.name, array_position(c_urgency, cursors.state)
             )
             union all
             select 'reader_stuck', stuck.source, stuck.consumer_group, stuck.lag, stuck.oldest
@@ -169,8 +176,7 @@ begin
                 array(
                     select own_queues.id
                     from own_queues
-                    where (own_queues.paused or own_queues.max_size > 0)
-                      and own_queues.filter_of is null
+                    where own_queues.paused or own_queues.max_size > 0
                 )) as load
             join own_queues as queue on queue.id = load.queue_id
             cross join lateral (
@@ -191,8 +197,8 @@ begin
             from own_queues as queue, queen.queue_unread_v1(queue) as unread
             where unread.is_late
             union all
-            select 'expired_unread', queue.name, loss.consumer_group, loss.messages, null as since
-            from own_queues as queue, queen.group_losses_v1(queue.id) as loss
+            select 'expired_unread', served.name, loss.consumer_group, loss.messages, null as since
+            from served, queen.group_losses_v1(served.serving_id) as loss
             where queen.loss_is_recent_v1(loss.lost_at)
               and queen.group_is_visible_v1(loss.consumer_group)
             union all

@@ -40,7 +40,8 @@ as $$
                        and measured.measured_at >= coalesce(metadata.created_at, queue.created_at)))
         ))::text
     from queen.queues queue
-    left join lateral queen.log_group_v1(queue.id, p_group) as reader on true
-    left join lateral queen.group_metadata_v1(queue.id, p_group) as metadata on true
-    where queue.name = p_queue and queen.group_is_shown_v1(queue, p_group);
+    cross join lateral queen.served_groups_v1(queue, p_group) as served
+    left join lateral queen.log_group_v1(served.serving_id, p_group) as reader on true
+    left join lateral queen.group_metadata_v1(served.serving_id, p_group) as metadata on true
+    where queue.name = p_queue and queen.group_is_shown_v1(served.serving, p_group);
 $$;

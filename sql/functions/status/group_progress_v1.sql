@@ -26,21 +26,24 @@ declare
     c_names constant text[] := array[
         p_partition, case when p_partition = 'Default' then queen.job_partition_name_v1() end];
     v_queue queen.queues;
+    v_serving queen.queues;
+    v_served record;
     v_activity queen.group_activity;
     v_active record;
     v_resting record;
     v_page uuid[];
     v_answer json;
 begin
-    p_queue := queen.queue_serving_v1(p_queue, p_group);
     select * into v_queue from queen.queues where queues.name = p_queue;
-    if not found or not queen.group_is_shown_v1(v_queue, p_group) then
+    select * into v_served from queen.served_groups_v1(v_queue, p_group);
+    v_serving := v_served.serving;
+    if v_serving.id is null or not queen.group_is_shown_v1(v_serving, p_group) then
         return null;
     end if;
     select *
     into v_activity
     from queen.group_activity activity
-    where activity.group_id = (select queen.log_group_id_v1(v_queue.id, p_group));
+    where activity.group_id = (select queen.log_group_id_v1(v_serving.id, p_group));
 
     -- 1. Add up the group's cursors in the active partitions, and rank those that lag.
     with cursors as materialized (
@@ -52,7 +55,7 @@ begin
                    when not queen.job_partition_is_v1(active.id)
                        then queen.cursor_consumed_at_v1(consumer.cursor, statement_timestamp())
                end as consumed_at
-        from queen.log_active_v1(v_queue.id) as active,
+        from queen.log_active_v1(v_serving.id) as active,
              queen.cursor_lag_v1(active.id, p_group) as consumer
     )
     select coalesce(sum(cursors.lag), 0) as lag,
@@ -61,8 +64,8 @@ begin
            max(cursors.leased_at) as leased_at,
            max(cursors.consumed_at) as consumed_at,
            array(
-               select ranked.partition_id
-               from cursors ranked
+               select shown.partition_id
+               from cursors ranked, queen.shown_position_v1(v_serving, ranked.partition_id) as shown
                where p_sort <> 'name'
                  and ranked.lag > 0
                  and p_partition in ('', ranked.partition)
@@ -78,7 +81,7 @@ begin
     select coalesce(sum(resting.pending), 0) as lag,
            coalesce(sum(resting.partitions_pending), 0) as lagging
     into v_resting
-    from queen.groups_idle_v1(v_queue.id) as resting
+    from queen.groups_idle_v1(v_serving.id) as resting
     where resting.consumer_group = p_group;
 
     -- 3. Fill the page with the other partitions, by name.
@@ -118,26 +121,22 @@ begin
                         case
                             when v_resting.lag > 0
                                 then queen.lag_since_v1(
-                                    v_queue, queen.queue_idle_oldest_v1(v_queue.id))
+                                    v_queue, queen.queue_idle_oldest_v1(v_serving.id))
                         end)),
             'partitionsWithLag', v_active.lagging + v_resting.lagging,
             'lastPopAt',
                 queen.time_text_v1(greatest(v_activity.popped_at, v_active.leased_at))::json,
             'lastAckAt',
                 queen.time_text_v1(greatest(v_activity.acked_at, v_active.consumed_at))::json,
-            'waitingPolls', queen.group_polls_v1(v_queue.id, p_group),
-            'partitionCount', (
-                select resting.all_partitions
-                    + (select count(*) from queen.log_active_v1(v_queue.id))
-                from queen.queue_rest_v1(v_queue.id) as resting
-                where resting.consumer_group is null
-            ),
-            'partitions', queen.group_partitions_json_v1(v_queue, p_group, v_page[: p_limit]),
+            'waitingPolls', queen.group_polls_v1(v_serving.id, p_group),
+            'partitionCount', queen.queue_partition_count_v1(v_queue.id),
+            'partitions',
+                queen.group_partitions_json_v1(v_queue, v_serving, p_group, v_page[: p_limit]),
             'hasMore', cardinality(v_page) > p_limit),
-        queen.group_losses_json_v1(v_queue.id, p_group));
-    v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_queue.id, p_group));
-    v_answer := queen.json_extend_v1(v_answer, queen.group_own_json_v1(v_queue, p_group));
-    v_answer := queen.json_extend_v1(v_answer, queen.filter_json_v1(v_queue));
+        queen.group_losses_json_v1(v_serving.id, p_group));
+    v_answer := queen.json_extend_v1(v_answer, queen.group_absence_json_v1(v_serving.id, p_group));
+    v_answer := queen.json_extend_v1(v_answer, queen.group_own_json_v1(v_serving, p_group));
+    v_answer := queen.json_extend_v1(v_answer, v_served.marks);
     return queen.json_extend_v1(v_answer, queen.group_reader_json_v1(v_queue.id, p_group))::text;
 end
 $$;

@@ -25,17 +25,16 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 as $$
 declare
-    v_queues constant uuid[] := array(
-        select queues.id
-        from queen.queues
-        where (p_queue = '' or queues.id = any (queen.queue_with_filters_v1(p_queue)))
-          and queen.scope_has_v1(queues.name)
-    );
     v_groups json;
     v_total bigint;
 begin
     -- 1. Add up each group's cursors in each queue, and keep the groups that the search finds.
-    with matching as materialized (
+    with chosen as materialized (
+        select served.serving_id as id, shown.id as shown_id, served.consumer_group
+        from queen.visible_queues_v1() as shown, queen.served_groups_v1(shown) as served
+        where p_queue = '' or shown.name = p_queue
+    ),
+    matching as materialized (
         select totals.*,
                queen.name_plain_v1(queue.name) as queue,
                case when p_sort = 'pending' then totals.lag end as weight,
@@ -46,12 +45,13 @@ begin
         from (
             select part.consumer_group,
                    chosen.id as queue_id,
+                   chosen.shown_id,
                    sum(part.cursors) as cursors,
                    sum(part.lagging) as lagging,
                    sum(part.lag) as lag,
                    bool_or(part.has_consumed) as has_consumed,
                    bool_or(part.rests and part.lag > 0) as lags_at_rest
-            from unnest(v_queues) as chosen (id)
+            from chosen
             cross join lateral (
                 -- 1a. The resting partitions, in one row for each group.
                 select resting.consumer_group, resting.cursors,
@@ -84,24 +84,26 @@ begin
                   and p_group in ('', own.name)
                   and (p_count or p_queue = '' or p_group <> '')
                 union all
-                -- 1e. A filtered group, which has no cursor before its first match.
-                select queues.filter_group, 0 as cursors, 0 as lagging, 0 as lag,
-                       false as has_consumed, false as rests
-                from queen.queues
-                where queues.id = chosen.id
-                  and queues.filter_of is not null
-                  and p_group in ('', queues.filter_group)
+                -- 1e. A filtered group also has a position in the partitions without a match.
+                select chosen.consumer_group,
+                       queen.queue_partition_count_v1(chosen.shown_id)
+                           - queen.queue_partition_count_v1(chosen.id) as cursors,
+                       0 as lagging, 0 as lag, false as has_consumed, false as rests
+                where chosen.consumer_group is not null and p_group in ('', chosen.consumer_group)
             ) as part
-            group by part.consumer_group, chosen.id
+            group by part.consumer_group, chosen.id, chosen.shown_id
         ) as totals
         cross join lateral (
-            select * from queen.queues where queues.id = totals.queue_id limit 1
+            select queues as serving, *
+            from queen.queues
+            where queues.id = totals.queue_id
+            limit 1
         ) as queue
         where (totals.cursors > 0
                or totals.consumer_group = any (queue.paused_groups)
                or queue.group_overrides ? totals.consumer_group
-               or queue.filter_of is not null)
-          and queen.group_is_listed_v1(queue.name, totals.consumer_group)
+               or totals.queue_id <> totals.shown_id)
+          and queen.group_is_served_v1(queue.serving, totals.consumer_group)
           and (queen.listing_finds_v1(totals.consumer_group, p_search)
                or queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search))
     ),
@@ -125,10 +127,11 @@ begin
                                            when page.pauses = '{}' then entry
                                            else (entry::jsonb || page.pauses)::json
                                        end,
-                                       queen.group_own_json_v1(owner.queue, page.consumer_group)),
+                                       queen.group_own_json_v1(
+                                           served.serving, page.consumer_group)),
                                    queen.group_absence_json_v1(page.queue_id, page.consumer_group)),
                                coalesce(
-                                   queen.filter_json_v1(owner.queue),
+                                   served.marks,
                                    queen.group_reader_json_v1(page.queue_id, page.consumer_group))),
                            (
                                select json_build_object('noWorker', true)
@@ -146,8 +149,9 @@ begin
     into v_groups, v_total
     from page
     cross join lateral (
-        select queues as queue from queen.queues where queues.id = page.queue_id limit 1
+        select queues as queue from queen.queues where queues.id = page.shown_id limit 1
     ) as owner
+    cross join lateral queen.served_groups_v1(owner.queue, page.consumer_group) as served
     cross join lateral (
         select queen.seconds_since_v1(
             least(

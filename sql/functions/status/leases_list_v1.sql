@@ -11,18 +11,18 @@ language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
-    c_queues constant uuid[] := queen.queue_with_filters_v1(p_queue);
-    c_queue constant uuid := c_queues[1];
+    v_queue queen.queues;
 begin
-    if c_queue is null then
+    select * into v_queue from queen.queues where queues.name = p_queue;
+    if not found then
         return null;
     end if;
     return (
         with leases as materialized (
             select lease.*
-            from unnest(c_queues) as queue (id), queen.queue_leases_v1(queue.id) as lease
-            where not queen.group_is_filter_place_v1(lease.consumer_group)
-              and queen.group_is_visible_v1(lease.consumer_group)
+            from queen.served_groups_v1(v_queue) as served,
+                 queen.queue_leases_v1(served.serving_id) as lease
+            where queen.group_is_served_v1(served.serving, lease.consumer_group)
         )
         select json_build_object(
             'leases', coalesce(
@@ -38,7 +38,7 @@ begin
                         case
                             when p.job_id is not null
                                 then json_build_object('kind', 'job', 'partitionId', p.job_id)
-                            else queen.group_reader_json_v1(c_queue, p.consumer_group)
+                            else queen.group_reader_json_v1(v_queue.id, p.consumer_group)
                         end)
                     order by p.acquired_at,
                     p.partition, p.consumer_group, p.job_id),

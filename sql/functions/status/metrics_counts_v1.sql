@@ -14,7 +14,7 @@ as $$
         (
             select queue.id as queue_id, null as consumer_group, counts.messages, counts.failed,
                    count(*) over () as candidates
-            from queen.queues queue
+            from queen.visible_queues_v1(p_all_tenants => true) as queue
             left join queen.message_counts counts
                 on counts.queue_id = queue.id and counts.group_id = 0
             order by coalesce(counts.changed_at, queue.created_at) desc, queue.id
@@ -25,10 +25,11 @@ as $$
             select reader.queue_id, reader.consumer_group, counts.messages, counts.failed,
                    count(*) over ()
             from queen.log_groups reader
+            join queen.queues serving on serving.id = reader.queue_id
             left join queen.message_counts counts
                 on counts.queue_id = reader.queue_id and counts.group_id = reader.id
             where (reader.cursors_from is not null or counts.group_id is not null)
-              and not queen.group_is_filter_place_v1(reader.consumer_group)
+              and queen.group_is_served_v1(serving, reader.consumer_group)
             order by counts.changed_at desc nulls last, reader.id desc
             limit 1000
         )

@@ -237,6 +237,5 @@ as $$
     from (select f.family, format(E'# HELP %s %s\n# TYPE %s %s\n', f.family, f.help, f.family, f.type)
                            || string_agg(format(E'%s%s %s\n', s.family, s.labels, s.value), '' order by s.labels) as text
           from families f join samples s on s.family = f.family
-          where starts_with(f.family, 'queen_group_') or strpos(s.labels, ',filtered="true"') = 0 -- a hidden queue shows only as its group
           group by f.family, f.type, f.help) as t;
 $$;

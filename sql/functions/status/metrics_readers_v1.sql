@@ -12,6 +12,7 @@ as $$
         select link.reader_id, link.source_id, counts.judged, counts.matched, link.duplicates,
                row_number() over (order by link.group_id) <= 1000 as is_shown
         from queen.queue_sources link
+        join queen.visible_queues_v1(p_all_tenants => true) as reader on reader.id = link.reader_id
         cross join lateral queen.reader_counts_v1(link) as counts
         where counts.generation + link.duplicates > 0
     )

@@ -23,7 +23,7 @@ as $$
         'timestamp', queen.time_text_v1(clock_timestamp())::json,
         'statsAge', queen.stats_age_v1())::text
     from (select count(*) as queues, count(distinct nullif(x.namespace, '')) as namespaces,
-                 count(distinct nullif(x.task, '')) as tasks from queen.queues x where queen.scope_lists_v1(x.name)) as q
+                 count(distinct nullif(x.task, '')) as tasks from queen.visible_queues_v1() as x) as q
     cross join (select coalesce(sum(y.partitions), 0)::bigint as partitions, sum(y.total)::bigint as total, sum(y.pending)::bigint as pending,
                        sum(y.processing)::bigint as processing, sum(y.completed)::bigint as completed, sum(y.dead)::bigint as dead
                 from queen.queue_load_v1(array(select queen.scope_queue_ids_v1())) as y) as l;

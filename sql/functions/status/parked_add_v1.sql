@@ -4,7 +4,7 @@
 --             p_queues, p_polls  aligned; a queue may occur several times. Empty once the last poll
 --                 has left.
 --             p_groups, p_by_labels  aligned with them. Polls by namespace or task count for their
---                 group, and not for the queue.
+--                 group, and not for the queue. Those of a hidden queue count for its source.
 -- Algorithm:  a minute keeps the latest count, and each queue's highest. The row is written only
 --             when the count changes, and the commit waits for neither the disk nor a standby.
 -- Tables:     parked_minute (insert, update), queues (read)
@@ -30,18 +30,22 @@ begin
     from queen.parked_minute m
     where (m.minute, m.host, m.worker) = (c_minute, p_host, p_worker);
     with waiting as materialized (
-        select queue.id as queue_id, entry.consumer_group, entry.polls, entry.by_labels
+        select queue.id as queue_id, queue.shown_id, entry.consumer_group, entry.polls,
+               entry.by_labels
         from unnest(p_queues, p_polls, p_groups, p_by_labels)
             as entry (queue, polls, consumer_group, by_labels)
         cross join lateral (
-            select queues.id from queen.queues where queues.name = entry.queue limit 1
+            select queues.id, coalesce(queues.filter_of, queues.id) as shown_id
+            from queen.queues
+            where queues.name = entry.queue
+            limit 1
         ) as queue
     ),
     by_queue as (
-        select waiting.queue_id as id, sum(waiting.polls) as polls
+        select waiting.shown_id as id, sum(waiting.polls) as polls
         from waiting
         where not waiting.by_labels
-        group by waiting.queue_id
+        group by waiting.shown_id
     ),
     by_group as (
         select queen.parked_group_key_v1(waiting.queue_id, waiting.consumer_group) as key,

@@ -49,12 +49,15 @@ begin
     perform queen.workers_purge_v1();
     perform queen.lease_holders_trim_v1();
 
-    with load as materialized (
-        select * from queen.queue_load_v1(array(select x.id from queen.queues x))
+    with served as materialized (
+        select x.id as queue_id, s.serving_id from queen.visible_queues_v1(p_all_tenants => true) as x, queen.served_groups_v1(x) as s
+    ), load as materialized (
+        select * from queen.queue_load_v1(array(select distinct s.queue_id from served s))
     ), lag as materialized (
         select l.queue_id, c.lag, greatest(1000 * extract(epoch from v_now - c.oldest), 0)::bigint as age_ms
         from load l
-        cross join lateral (select x.id from queen.log_active_v1(l.queue_id) as x where 100 * random() < v_cursors_percent) as a
+        join served s on s.queue_id = l.queue_id
+        cross join lateral (select x.id from queen.log_active_v1(s.serving_id) as x where 100 * random() < v_cursors_percent) as a
         cross join lateral queen.present_lag_v1(a.id) as c
         where l.pending > 0
     ), summed as (
@@ -70,9 +73,8 @@ begin
         insert into queen.stats (topic, value, measured_at) select 'lag', s.value, v_now from summed s
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), queue_lag as materialized (
-        select coalesce(h.filter_of, l.queue_id) as queue_id, round(avg(l.age_ms))::bigint as avg_ms, max(l.age_ms) as max_ms
+        select l.queue_id, round(avg(l.age_ms))::bigint as avg_ms, max(l.age_ms) as max_ms
         from lag l
-        left join queen.queues h on h.id = l.queue_id and h.filter_of is not null
         where l.age_ms is not null
         group by 1
     ), queue_lag_kept as (
@@ -81,8 +83,7 @@ begin
         from (select * from queue_lag x order by x.max_ms desc, x.queue_id limit 1000) as l
         on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at
     ), letters as (
-        select l.queue_id, l.dead as letters from load l
-        where l.dead > 0 and l.queue_id not in (select h.id from queen.queues h where h.filter_of is not null)
+        select l.queue_id, l.dead as letters from load l where l.dead > 0
     ), letters_kept as (
         insert into queen.stats (topic, value, measured_at)
         select 'dead_letters', jsonb_build_object(
@@ -100,8 +101,11 @@ begin
     ), taken as (
         delete from queen.log_failures returning partition_id, is_replay
     ), failures as (
-        select p.queue_id, count(*) filter (where not t.is_replay) as failed, count(*) filter (where t.is_replay) as replays
-        from taken t, queen.log_catalog_v1(t.partition_id) as p group by p.queue_id
+        select s.queue_id, count(*) filter (where not t.is_replay) as failed, count(*) filter (where t.is_replay) as replays
+        from taken t, queen.log_catalog_v1(t.partition_id) as p join served s on s.serving_id = p.queue_id group by s.queue_id
+    ), replays as (
+        select s.queue_id, sum(r.replays)::bigint as replays
+        from queen.replays_open_v1() as r join served s on s.serving_id = r.queue_id group by s.queue_id
     ), look as materialized (
         select q.id, coalesce(l.partitions, 0) as partitions, coalesce(l.pushed, 0) as pushed,
                coalesce(l.consumed, 0) as consumed, coalesce(l.pending, 0) as pending, coalesce(l.processing, 0) as processing,
@@ -120,7 +124,7 @@ begin
         left join queen.queue_usage o on o.queue_id = q.id
         left join queue_lag g on g.queue_id = q.id
         left join failures f on f.queue_id = q.id
-        left join queen.replays_open_v1() as r on r.queue_id = q.id
+        left join replays r on r.queue_id = q.id
     ), series as (
         insert into queen.queue_metrics_minute as m (minute, queue_id, seconds, pushed, consumed, pending, partitions,
                                                      lag_avg_ms, lag_max_ms, failed, replays, cancelled)
@@ -150,7 +154,7 @@ begin
             consumed = excluded.consumed, pending = excluded.pending, processing = excluded.processing,
             replays = excluded.replays, measured_at = excluded.measured_at
     )
-    select count(*), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
+    select (select count(distinct s.queue_id) from served s), coalesce(sum(k.partitions), 0)::bigint into queues, partitions from look k;
 
     v_backlog := queen.metrics_backlog_v1(c_series, c_cursors::int);
     perform queen.group_lag_add_v1(v_backlog -> 'series', c_series);
@@ -158,10 +162,10 @@ begin
     values ('backlog', v_backlog, v_now), ('jobs', queen.metrics_jobs_v1(1000), v_now),
            ('conflated', queen.metrics_conflated_v1(v_last, c_series), v_now),
            ('bytes', (select coalesce(jsonb_object_agg(largest.id, largest.bytes), '{}')
-                      from (select q.id, r.bytes from queen.queues q, queen.queue_retained_v1(q.id) as r
+                      from (select q.id, r.bytes from queen.visible_queues_v1(p_all_tenants => true) as q, queen.queue_retained_v1(q) as r
                             where r.bytes > 0 order by r.bytes desc, q.id limit c_series) as largest), v_now),
            ('no_consumer', (select coalesce(jsonb_object_agg(n.id, queen.seconds_since_v1(n.ready_at)), '{}')
-                            from (select q.id, u.ready_at from queen.queues q, queen.queue_unread_v1(q) as u
+                            from (select q.id, u.ready_at from queen.visible_queues_v1(p_all_tenants => true) as q, queen.queue_unread_v1(q) as u
                                   where u.ready_at <= clock_timestamp() order by u.ready_at, q.id limit 1000) as n), v_now)
     on conflict (topic) do update set value = excluded.value, measured_at = excluded.measured_at;
 

@@ -26,9 +26,8 @@ declare
     -- 1. Find the caller's queues that match the search.
     v_found constant uuid[] := array(
         select queues.id
-        from queen.queues
-        where queen.scope_lists_v1(queues.name)
-          and queen.listing_finds_v1(queen.name_plain_v1(queues.name), p_search)
+        from queen.visible_queues_v1() as queues
+        where queen.listing_finds_v1(queen.name_plain_v1(queues.name), p_search)
         order by queues.name
     );
     -- 2. Choose the page.
@@ -40,7 +39,11 @@ declare
         order by coalesce(load.pending, 0) desc,
                  case
                      when p_sort = 'bytes'
-                         then (select bytes from queen.queue_retained_v1(matching.id))
+                         then (
+                             select retained.bytes
+                             from queen.queues, queen.queue_retained_v1(queues) as retained
+                             where queues.id = matching.id
+                         )
                  end desc,
                  matching.place
         limit p_limit
@@ -115,21 +118,25 @@ begin
         from unnest(v_page) with ordinality as page (id, place)
         join queen.queues on queues.id = page.id
         left join queen.queue_usage on queue_usage.queue_id = queues.id
-        cross join queen.queue_retained_v1(queues.id) as retained
+        cross join queen.queue_retained_v1(queues) as retained
         left join queen.queue_load_v1(v_page) as load on load.queue_id = queues.id
         left join queen.parked_now_v1() as parked on parked.queue_id = queues.id
         -- 3a. With p_count, read the leases of a queue that has messages in processing.
         cross join lateral (
             select count(*) as leases, min(lease.acquired_at) as oldest
-            from queen.queue_leases_v1(queues.id) as lease
-            where p_count and load.processing > 0
+            from queen.served_groups_v1(queues) as served,
+                 queen.queue_leases_v1(served.serving_id) as lease
+            where p_count
+              and load.processing > 0
+              and queen.group_is_served_v1(served.serving, lease.consumer_group)
         ) as leased
         -- 3b. With p_count, date the backlog and check whether a group has no worker.
         left join lateral (
             select least(
                        (
                            select min(partition_load.oldest)
-                           from queen.log_active_v1(queues.id) as active,
+                           from queen.served_groups_v1(queues) as served,
+                                queen.log_active_v1(served.serving_id) as active,
                                 queen.partition_load_v2(active.id) as partition_load
                        ),
                        (

@@ -35,10 +35,10 @@ begin
         left join (
             select date_trunc(v_interval, m.minute) as bucket, sum(m.pushed) as pushed
             from queen.queue_metrics_minute m
-            join queen.queues q on q.id = m.queue_id
+            join queen.visible_queues_v1() as q on q.id = m.queue_id
             where m.minute >= date_trunc('minute', v_window.since) and m.minute <= v_window.until
               and (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-              and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name)
+              and (p_task = '' or q.task = p_task)
             group by 1) as t on t.bucket = b.bucket);
 end
 $$;

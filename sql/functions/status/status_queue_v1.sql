@@ -32,7 +32,7 @@ as $$
                    'lastActivity', queen.time_text_v1(nullif(p.last_write_at, '-infinity'))::json,
                    'oldestMessage', queen.time_text_v1(p.oldest)::json,
                    'newestMessage', queen.time_text_v1(p.newest)::json) order by p.partition) as partitions
-        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_shown_load_v1(k.id, q.filtered_groups is not null) as p,
+        from queen.log_catalog_page_v1(q.id, '', p_limit, p_offset) as k, queen.partition_shown_load_v1(k.id, q) as p,
              queen.load_json_v1(p.total, p.pending, p.processing, greatest(p.total - p.pending - p.dead, 0), p.dead) as m (load)) as l
     where q.name = p_queue;
 $$;

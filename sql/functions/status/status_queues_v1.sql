@@ -10,9 +10,9 @@ returns text
 language sql stable
 as $$
     with page as materialized (
-        select q.* from queen.queues q
+        select q.* from queen.visible_queues_v1() as q
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name)
+          and (p_task = '' or q.task = p_task)
         order by q.created_at desc, q.name limit p_limit offset p_offset
     )
     select json_build_object('queues', coalesce(json_agg(json_build_object(

@@ -20,9 +20,10 @@ as $$
         select x.*, p_queue <> '' or p_namespace <> '' or p_task <> '' as filtered
         from queen.time_window_v1(p_from, p_to, interval '1 hour') as x
     ), chosen as materialized (
-        select q.id, q.name, q.namespace, q.task, q.created_at from queen.queues q
+        select q.id, q.name, q.namespace, q.task, q.created_at, q as queue
+        from queen.visible_queues_v1(p_all_tenants => true) as q
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task) and q.filter_of is null
+          and (p_task = '' or q.task = p_task)
     ), hosts as materialized (
         select s.* from w cross join lateral queen.metrics_series_v1(w.since, w.until, w.minutes, '', '') as s
     ), queues as (
@@ -99,10 +100,10 @@ as $$
             'requests', json_build_object('push', t.push, 'pop', t.pop, 'ack', t.ack),
             'batchEfficiency', json_build_object('push', t.per_push, 'pop', t.per_pop, 'ack', t.per_ack)) from load l),
         'leases', (select json_build_object(
-            'active', coalesce(sum(greatest(c.running, 1)), 0), 'partitionsWithLeases', count(distinct c.partition_id),
+            'active', coalesce(sum(greatest(c.running, 1)), 0), 'partitionsWithLeases', count(distinct (x.id, c.partition, queen.job_partition_is_v1(a.id))),
             'totalBatchSize', coalesce(sum(c.running + coalesce((c.cursor).batch_end - (c.cursor).committed, 0)), 0),
                        'totalAcked', 0)
-            from chosen x, queen.log_active_v1(x.id) as a, queen.cursor_lag_v1(a.id) as c
+            from chosen x, queen.served_groups_v1(x.queue) as s, queen.log_active_v1(s.serving_id) as a, queen.cursor_lag_v1(a.id) as c
             where c.running > 0 or queen.lease_is_live_v1(c.cursor, clock_timestamp())),
         'deadLetterQueue', json_build_object(
             'totalMessages', (select coalesce(sum(l.dead), 0) from load l),

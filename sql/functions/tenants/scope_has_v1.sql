@@ -1,5 +1,5 @@
 -- scope_has_v1: whether the caller may see the queue with this stored name. Every listing filters
--- by it, or by scope_lists_v1.
+-- by it, most through visible_queues_v1.
 --
 -- The body has no subquery, so that PostgreSQL inlines it.
 create or replace function queen.scope_has_v1(p_stored text)

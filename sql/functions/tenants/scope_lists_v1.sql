@@ -1,5 +1,5 @@
--- scope_lists_v1: whether a list of queues or of their messages has the queue with this stored
--- name. The hidden queue of a filtered group shows only in reports about groups.
+-- scope_lists_v1: whether visible_queues_v1 has the queue with this stored name. It is for a walk
+-- in steps, which must also count the queues that it skips.
 create or replace function queen.scope_lists_v1(p_stored text)
 returns boolean
 language sql stable

@@ -1,9 +1,9 @@
--- scope_queue_ids_v1: the ids of the queues that the caller may see, without hidden ones.
+-- scope_queue_ids_v1: the ids of visible_queues_v1.
 --
 -- Tables:     queues (read)
 create or replace function queen.scope_queue_ids_v1()
 returns setof uuid
 language sql stable
 as $$
-    select q.id from queen.queues q where queen.scope_lists_v1(q.name);
+    select queue.id from queen.visible_queues_v1() as queue;
 $$;

@@ -3,7 +3,7 @@
 --
 -- Tables:     those of group_losses_v1 and why_loss_words_v1 (read)
 -- Locks:      none
-create or replace function queen.why_expired_unread_v1(p_queue_id uuid)
+create or replace function queen.why_expired_unread_v1(p_queue queen.queues)
 returns table (lost_at timestamptz, finding json)
 language sql stable
 as $$
@@ -16,8 +16,10 @@ as $$
                'remedy', format('Start or speed up its consumers, or %s.', words.remedy),
                'groups', array[loss.consumer_group],
                'count', loss.messages)
-    from queen.group_losses_v1(p_queue_id) as loss
-    cross join queen.why_loss_words_v1(p_queue_id, loss.consumer_group) as words
+    from queen.served_groups_v1(p_queue) as served
+    cross join queen.group_losses_v1(served.serving_id) as loss
+    cross join queen.why_loss_words_v1(p_queue.id, loss.consumer_group) as words
     where queen.loss_is_recent_v1(loss.lost_at)
-      and not queen.group_is_reader_v1(loss.consumer_group);
+      and not queen.group_is_reader_v1(loss.consumer_group)
+      and queen.group_is_served_v1(served.serving, loss.consumer_group);
 $$;

@@ -1,7 +1,7 @@
 -- why_filters_v1: the findings about the filtered groups of a queue.
 --
--- Returns:    reader_behind and reader_no_match as why_readers_v1, and expired_unread
--- Tables:     queues, those of reader_links_v1, reader_counts_v1 and why_expired_unread_v1 (read)
+-- Returns:    reader_behind and reader_no_match as why_readers_v1
+-- Tables:     queues, those of reader_links_v1 and reader_counts_v1 (read)
 -- Locks:      none
 create or replace function queen.why_filters_v1(p_queue queen.queues)
 returns table (state text, finding json)
@@ -59,10 +59,7 @@ begin
                    counted.judged
             from queen.reader_counts_v1(v_link.link) as counted
             where counted.judged > 0 and counted.matched = 0
-        ) as found
-        union all
-        select 'expired_unread', loss.finding
-        from queen.why_expired_unread_v1((v_link.link).reader_id) as loss;
+        ) as found;
     end loop;
 end
 $$;

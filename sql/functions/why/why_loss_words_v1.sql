@@ -24,8 +24,9 @@ as $$
                end,
                case when loss.truncated is not null then 'truncate without force' end)
     from queen.queues queue
-    join queen.log_groups member on member.queue_id = queue.id and member.consumer_group = p_group
-    join queen.group_losses loss on loss.queue_id = queue.id and loss.group_id = member.id
+    cross join queen.served_groups_v1(queue, p_group) as served
+    cross join queen.log_group_v1(served.serving_id, p_group) as member
+    join queen.group_losses loss on loss.queue_id = member.queue_id and loss.group_id = member.id
     join (
         values (false, 'An age limit', 'retentionSeconds or maxWaitTimeSeconds'),
                (true, 'An age or size limit',

@@ -14,19 +14,20 @@ as $$
 begin
     return exists (
         select
-        from queen.queues q
-        join queen.log_groups g on g.queue_id = q.id and g.consumer_group = p_group
+        from queen.visible_queues_v1() as q
+        cross join queen.served_groups_v1(q, p_group) as s
+        join queen.log_groups g on g.queue_id = s.serving_id and g.consumer_group = p_group
         where (q.namespace = nullif(p_queue.namespace, '') or q.task = nullif(p_queue.task, ''))
-          and queen.scope_has_v1(q.name)
           and q.priority > p_queue.priority
           and (exists (
                    select
-                   from queen.log_totals_v1(q.id, g.id) as t
+                   from queen.log_totals_v1(g.queue_id, g.id) as t
                    where t.active_at >= p_since
                )
                or exists (
                    select
-                   from queen.log_active_v1(q.id) as a, queen.log_cursor_v1(a.id, p_group) as c
+                   from queen.log_active_v1(g.queue_id) as a,
+                        queen.log_cursor_v1(a.id, p_group) as c
                    where greatest(c.released_at, c.lease_expires_at) >= p_since
                ))
     );

@@ -11,9 +11,10 @@
 --             p_has_key             the host that answers has an encryption key
 -- Returns:    no row if the queue does not exist. Otherwise the summary, then a row for each cursor
 --             with unread messages, and for each open job or retry.
---             entry: a JSON object. The other columns locate a cursor's head message; blob is NULL
---             once the rows before it hold 32 MiB. is_failing: the row only locates a later message
---             of the previous entry, the one that fails.
+--             entry: a JSON object. The other columns locate a cursor's head message, which is
+--             frame head - base_offset of blob. That is NULL once the rows before it hold 32 MiB.
+--             is_failing: the row only locates a later message of the previous entry, the one that
+--             fails.
 -- Algorithm:  a group holds back the messages that every other group has consumed: in each
 --             partition, its distance to the second slowest cursor.
 --             The database knows nothing of polls, but a running consumer takes what is ready. So a
@@ -53,29 +54,35 @@ declare
     c_quiet_since constant timestamptz := v_now - interval '1 hour';
     c_job constant uuid := queen.job_id_read_v1(p_partition);
     v_queue queen.queues;
-    v_serving queen.queues[]; -- it, and the hidden queues of its filtered groups
+    v_serving queen.queues[]; -- of served_groups_v1
     v_serving_ids uuid[];
     v_completed_before timestamptz; -- older messages go once they are consumed; NULL = none
     v_delivering_since timestamptz;
     v_maintenance record;
     v_load record;
     v_absent text[];
+    v_has_peers boolean; -- several groups have a position in every partition
 begin
     -- 1. Read the queue, its load and the maintenance switches.
     select * into v_queue from queen.queues where queues.name = p_queue;
     if not found then
         return;
     end if;
-    select v_queue || array_agg(hidden), v_queue.id || array_agg(hidden.id)
+    select array_agg(served.serving), array_agg(served.serving_id)
     into v_serving, v_serving_ids
-    from queen.queues hidden
-    where hidden.filter_of = v_queue.id;
+    from queen.served_groups_v1(v_queue) as served;
     if v_queue.retention_enabled and v_queue.completed_retention_seconds > 0 then
         v_completed_before := v_now - make_interval(secs => v_queue.completed_retention_seconds);
     end if;
     select * into v_maintenance from queen.maintenance_get_v1();
     select * into v_load from queen.queue_load_v1(array[v_queue.id]);
     v_absent := array(select consumer_group from queen.absent_groups_v1(v_queue.id));
+    select count(*) > 1
+    into v_has_peers
+    from queen.log_groups
+    where log_groups.queue_id = v_queue.id
+      and log_groups.cursors_from is not null
+      and log_groups.consumer_group <> all (v_absent);
     v_delivering_since := case
         when v_maintenance.pop then v_now
         else (
@@ -86,18 +93,23 @@ begin
     end;
 
     return query
-    -- 2. Read the cursors of the active partitions. Where none has a jobs_floor, the slowest that
-    --    is present holds back its distance to the next.
+    -- 2. Read the cursors of the active partitions. The slowest that is present holds back its
+    --    distance to the next, or to the end if the others rest. Step 4c is exact for rows of
+    --    log_jobs, but compares only the cursors of one stored partition.
     with cursors as materialized (
         select consumer.*, serving.id as serving_id, presence.is_absent,
                case
                    when row_number() over slowest_first = 1
-                       and count(consumer.jobs_floor) over peers = 0
+                       and (count(consumer.jobs_floor) over peers = 0 or cardinality(v_serving) > 1)
                        and not presence.is_absent
-                       then consumer.pending - lead(consumer.pending) over slowest_first
+                       then consumer.pending - coalesce(
+                           lead(consumer.pending) over slowest_first,
+                           case when v_has_peers then 0 end)
                end as holds_back
-        from unnest(v_serving_ids) as serving (id)
+        from unnest(v_serving_ids) with ordinality as serving (id, place)
         cross join lateral queen.why_cursors_v2(serving.id, v_now) as consumer
+        cross join lateral queen.shown_position_v1(
+            v_serving[serving.place], consumer.partition_id) as shown
         cross join lateral (
             select consumer.consumer_group = any (v_absent)
             and not exists (
@@ -110,7 +122,7 @@ begin
             offset 0
         ) as presence
         where not queen.group_is_filter_place_v1(consumer.consumer_group)
-        window peers as (partition by consumer.partition_id, presence.is_absent),
+        window peers as (partition by shown.partition_id, presence.is_absent),
                slowest_first as (peers order by consumer.pending desc)
     ),
     -- 2a. Judge their leases. The planner expects few cursors, so step 9 uses hashed sets of these
@@ -177,19 +189,19 @@ begin
         from (
             select cursors.partition_id
             from cursors
-            where not cursors.is_absent
+            where not cursors.is_absent and cardinality(v_serving) = 1
             group by cursors.partition_id
             having count(*) > 1 and count(cursors.jobs_floor) > 0
         ) as with_rows
         cross join lateral queen.why_holds_back_v1(with_rows.partition_id) as held
         join queen.log_groups on log_groups.id = held.group_id
         union all
-        -- 4d. A paused group is shown even if it has no cursor.
-        select paused_group.name, 1 as cursors, 0 as pending, 0 as partitions_pending,
+        -- 4d. A paused group is shown even if it has no cursor. So is a filtered one.
+        select shown.name, 1 as cursors, 0 as pending, 0 as partitions_pending,
                null as leases, null as oldest, null as active_at, null as holds_back,
                null as lease_expires_at, null as ready_at, null as retrying, null as next_at,
                null as is_spared
-        from unnest(v_queue.paused_groups) as paused_group (name)
+        from unnest(v_queue.paused_groups || v_queue.filtered_groups) as shown (name)
     ),
     -- 5. Add them up for each group, and decide whether it is idle.
     by_group as materialized (
@@ -484,7 +496,8 @@ begin
                                                    greatest(
                                                        by_group.active_at,
                                                        queen.why_job_acked_at_v1(
-                                                           v_queue.id, by_group.consumer_group))
+                                                           served.serving_id,
+                                                           by_group.consumer_group))
                                                )::json,
                                            'holdsBack', by_group.holds_back,
                                            'holdsRetention', (
@@ -511,20 +524,21 @@ begin
                                        end),
                                    queen.json_join_v1(
                                        queen.group_losses_json_v1(
-                                           coalesce(hidden.id, v_queue.id),
-                                           by_group.consumer_group),
-                                       queen.group_own_json_v1(v_queue, by_group.consumer_group)))
+                                           served.serving_id, by_group.consumer_group),
+                                       queen.json_join_v1(
+                                           queen.group_own_json_v1(
+                                               served.serving, by_group.consumer_group),
+                                           served.marks)))
                                order by by_group.pending desc, by_group.consumer_group),
                            '[]')
                        from by_group
-                       left join unnest(v_serving) as hidden
-                           on hidden.filter_group = by_group.consumer_group
+                       cross join queen.served_groups_v1(v_queue, by_group.consumer_group) as served
                        left join (
                            select serving.id as serving_id, effect.*
                            from unnest(v_serving_ids) as serving (id),
                                 queen.why_removals_v1(serving.id, p_metadata) as effect
                        ) as removal
-                           on removal.serving_id = coalesce(hidden.id, v_queue.id)
+                           on removal.serving_id = served.serving_id
                            and removal.consumer_group = by_group.consumer_group
                    ),
                    'total', case
@@ -549,7 +563,7 @@ begin
                            'consumerGroup', page.consumer_group,
                            'partitionId', case
                                when page.is_job then queen.job_id_v1(page.partition_id, page.head)
-                               else page.partition_id
+                               else shown.partition_id
                            end,
                            'state', page.state,
                            'explanation', advice.explanation,
@@ -568,14 +582,16 @@ begin
                                               v_queue, page.consumer_group)).retry_limit,
                            'expiries', page.expiries,
                            'batchSize', page.batch_size,
-                           'lastError', queen.nack_error_json_v1(page.last_error),
+                           'lastError', failure.error,
                            'suspects', case
                                when page.state = 'crash_loop'
-                                   then json_build_object(
-                                       'from', page.batch_end - page.batch_size + 1,
-                                       'to', page.batch_end,
-                                       'otherPartitions', page.other_partitions,
-                                       'headOnly', page.head_only)
+                                   then queen.json_extend_v1(
+                                       queen.why_suspects_v1(
+                                           served.serving, page.partition_id,
+                                           page.batch_end - page.batch_size + 1, page.batch_end),
+                                       json_build_object(
+                                           'otherPartitions', page.other_partitions,
+                                           'headOnly', page.head_only))
                            end),
                        case when page.slow then json_build_object('slowConsumer', true) end),
                    case
@@ -584,9 +600,9 @@ begin
                                'kind', case when page.is_job then 'job' else 'retry' end)
                        else queen.group_reader_json_v1(v_queue.id, page.consumer_group)
                    end),
-               message.at,
+               shown."offset",
                case when message.is_failing then segment.created_at else page.oldest end,
-               segment.base_offset,
+               segment.base_offset + shown."offset" - message.at,
                case
                    when sum(length(segment.blob)) over (order by page.place, message.at)
                            - length(segment.blob) < c_blob_bytes
@@ -601,6 +617,10 @@ begin
             from queen.log_cursor_v1(page.partition_id, page.consumer_group) as consumer
             where not page.is_row and queen.cursor_failing_v1(row(consumer.*)) > page.head
         ) as message (at, is_failing)
+        cross join queen.served_groups_v1(v_queue, page.consumer_group) as served
+        cross join queen.shown_position_v1(served.serving, page.partition_id, message.at) as shown
+        cross join queen.shown_error_json_v1(
+            served.serving, page.partition_id, page.last_error) as failure
         left join queen.why_advice_v1() as advice on advice.state = page.cause
         -- 13a. Find the segment of the message: the row's own, or else the one in the log.
         left join lateral (

@@ -5,12 +5,10 @@
 -- Tables:     those of reader_links_v1 (read)
 -- Locks:      none
 create or replace function queen.why_readers_stuck_v1(p_reader queen.queues)
-returns table (source text, consumer_group text, obstacle text, lag bigint, oldest timestamptz)
+returns table (source text, obstacle text, lag bigint, oldest timestamptz)
 language sql stable
 as $$
     select queen.name_stored_v1(queen.name_tenant_v1(p_reader.name), links.source),
-           coalesce(
-               queen.filter_place_v1(links.filter_group), queen.reader_group_v1(p_reader.name)),
            links.obstacle, links.lag, links.oldest
     from queen.reader_links_v1(p_reader) as links
     join queen.why_reader_advice_v1() as advice on advice.obstacle = links.obstacle

@@ -3,7 +3,7 @@
 -- Returns:    for each of them, reader_behind and expired_unread if they apply. A reader without
 --             pending messages gets reader_empty for each source that it has read to the end. A
 --             reader gets reader_no_match for each source of which it has judged messages, and
---             matched none.
+--             matched none. Those of filtered groups come from why_filters_v1.
 -- Algorithm:  a reader without an obstacle is behind only once a message has waited for some time.
 -- Tables:     queues, those of reader_links_v1, reader_counts_v1, why_reader_seek_v1,
 --             group_losses_v1 and queue_load_v1 (read)
@@ -27,6 +27,7 @@ declare
     v_group text;
     v_names text[]; -- the reader, the source and the group, in quotes
 begin
+    return query select * from queen.why_filters_v1(p_queue);
     if p_queue.reads_from is not null then
         v_is_empty := not exists (
             select from queen.queue_load_v1(array[p_queue.id]) as load where load.pending > 0);

@@ -47,13 +47,10 @@ as $$
                    from queen.why_flows_paused_v1(p_queue.name) as w
                    union all
                    select 'expired_unread', w.lost_at, w.finding
-                   from queen.why_expired_unread_v1(p_queue.id) as w
+                   from queen.why_expired_unread_v1(p_queue) as w
                    union all
                    select w.state, null, w.finding
                    from queen.why_readers_v1(p_queue) as w
-                   union all
-                   select w.state, null, w.finding
-                   from queen.why_filters_v1(p_queue) as w
                    union all
                    select 'starved', w.since, w.finding
                    from queen.why_starved_v1(p_queue) as w

@@ -1,4 +1,5 @@
 // The hidden queues of filtered groups.
+import { partitionsOf } from './partitions.mjs';
 import { literal } from './sql.mjs';
 
 const hiddenOf = (queue) => `(select id from queen.queues where filter_of is not null and queen.name_plain_v1(name) = ${literal(queue)})`;
@@ -8,6 +9,11 @@ export const hiddenQueues = async (instance, queue) => Number(await instance.psq
 
 export const storedCopies = async (instance, queue) =>
     Number(await instance.psql(`select coalesce(sum(end_offset - base_offset + 1), 0) from ${segmentsOf(queue)}`));
+
+/** The bytes of the queue's own segments, and of their copies. */
+export const bytesWithCopies = async (instance, queue) => Number(await instance.psql(`
+    select (select sum(octet_length(blob)) from ${segmentsOf(queue)}) + sum(octet_length(blob))
+    from queen.log_segments where partition_id in ${partitionsOf(queue)}`));
 
 export const copiesContain = async (instance, queue, text) =>
     await instance.psql(`select exists (select from ${segmentsOf(queue)} and position(convert_to(${literal(text)}, 'UTF8') in blob) > 0)`) === 't';
@@ -43,7 +49,7 @@ export const hiddenNames = async (instance, queue) => JSON.parse(await instance.
 
 /** Lets the finished partitions of the queue and of its hidden queues come to rest. Resolves to whether all have. */
 export async function restPartitions(instance, queue) {
-    const queues = `(select unnest(queen.queue_with_filters_v1(${literal(queue)})))`;
+    const queues = `(select serving_id from queen.queues, queen.served_groups_v1(queues) where name = ${literal(queue)})`;
     return await instance.psql(`
         update queen.log_partitions set last_write_at = now() - interval '1 minute' where queue_id in ${queues};
         do 'begin perform queen.log_sweep_v1(500, 1000); end';

@@ -1,0 +1,14 @@
+-- visible_queues_v1: the queues that a report may name. The hidden queue of a filtered group is
+-- none of them; served_groups_v1 leads to it.
+--
+-- Parameters: p_all_tenants  the report is about the whole broker, whoever the caller is
+-- Tables:     queues (read)
+-- Locks:      none
+create or replace function queen.visible_queues_v1(p_all_tenants boolean default false)
+returns setof queen.queues
+language sql stable
+as $$
+    select queues.*
+    from queen.queues
+    where queues.filter_of is null and (p_all_tenants or queen.scope_has_v1(queues.name));
+$$;
