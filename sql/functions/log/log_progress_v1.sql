@@ -17,11 +17,11 @@ returns table (completed_upto bigint, span_from bigint[], span_to bigint[], leas
                committed bigint[], group_ids bigint[], positions bigint[], queue_mode_id bigint, retrying bigint[])
 language sql stable
 as $$
-    select coalesce(max(c.committed) filter (where not t.named), min(t.passed) filter (where t.named), -1),
+    select coalesce(max(c.committed) filter (where not t.named), min(c.committed) filter (where t.named), -1),
            coalesce(array_agg(c.committed + 1) filter (where t.leased), '{}'),
            coalesce(array_agg((c.cursor).batch_end) filter (where t.leased), '{}'),
            max((c.cursor).lease_expires_at) filter (where not t.named and t.leased),
-           coalesce(array_agg(t.passed) filter (where t.named), '{}'),
+           coalesce(array_agg(c.committed) filter (where t.named), '{}'),
            case when count((c.cursor).jobs_floor) > 0 then array_agg(c.group_id)
                 when count(*) = 0 and queen.job_partition_is_v1(p_partition_id) then '{0}' end,
            case when count((c.cursor).jobs_floor) > 0 then array_agg(c.committed) end,
@@ -32,8 +32,5 @@ as $$
     cross join lateral (
         select c.consumer_group <> '__QUEUE_MODE__' as named,
                queen.lease_is_live_v1(c.cursor, clock_timestamp()) as leased,
-               queen.cursor_failing_v1(c.cursor) as failing,
-               case when queen.group_is_filter_place_v1(c.consumer_group)
-                    then least(c.committed, queen.filter_passed_v1(p.id, queen.filter_group_v1(c.consumer_group)))
-                    else c.committed end as passed) as t;
+               queen.cursor_failing_v1(c.cursor) as failing) as t;
 $$;

@@ -21,18 +21,14 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,
-           case when s.off is not null then
-               queen.message_status_v1(p.id, s.off, g.completed_upto, g.span_from, g.span_to, r.status, g.retrying) end,
-           (select count(*) from unnest(g.committed) as c (o) where c.o >= s.off)::int - r.unconsumed, cardinality(g.committed),
-           coalesce(r.lease_expires_at, g.lease_expires_at), g.queue_mode_id is not null,
+           case when s.off is not null then r.status end, r.consumed_by, r.total_groups, r.lease_expires_at, r.queue_mode_id is not null,
            coalesce(d.error, r.last_error), coalesce(d.retry_count, r.failures, (
-               select max(h.failures) from unnest(g.group_ids) as x (id), lateral (select * from queen.job_attempts_v1(x.id, p.id, s.off) limit 1) as h), 0),
+               select max(h.failures) from unnest(r.group_ids) as x (id), lateral (select * from queen.job_attempts_v1(x.id, p.id, s.off) limit 1) as h), 0),
            json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                              'ttl', q.ttl, 'priority', q.priority)::text,
            coalesce(u.groups, '[]'), u.errors, coalesce(r.facts::text, ''), s.is_letter, s.message_id
     from queen.log_partition_v1(queen.job_partition_v1(p_partition_id)) as p
     join queen.queues q on q.id = p.queue_id
-    cross join lateral queen.log_progress_v1(p.id) as g
     cross join lateral (
         select coalesce(p_offset, queen.job_offset_v1(p_partition_id),
                         (select min(f.found) from queen.log_txn_find_v1(p.id, array[p_hash], greatest(p.txns_start, p.log_start), null, null) as f),
@@ -57,20 +53,20 @@ as $$
         union all
         select a.off, l.base_offset, l.created_at, l.blob, false, null from queen.log_segments_at_v1(array[p.id], array[a.off]) as l
         limit 1) as s on true
-    cross join lateral queen.message_rows_v1(p.id, s.off, g.group_ids, g.positions, g.queue_mode_id) as r
+    cross join lateral queen.message_standing_v1(p.id, s.off) as r
     cross join lateral (
         select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
                    'name', c.consumer_group, 'group', c.consumer_group, 'consumed', t.state = 'completed',
                    'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
                        when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
                    case when t.state not in ('completed', 'pending', 'processing') then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
-                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(serving, c.consumer_group))
+                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(served.serving, c.consumer_group))
                    order by c.consumer_group)::text as groups,
                (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error)
                          || jsonb_build_object('offset', s.off) order by c.consumer_group)
                    filter (where (t.error)."offset" = c."offset"))::text as errors
         from queen.message_cursors_v1(p, s.off) as c
-        join queen.queues serving on serving.name = queen.queue_serving_v1(q.name, c.consumer_group)
+        cross join queen.served_groups_v1(q, c.consumer_group) as served
         left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
         cross join lateral (
             select case

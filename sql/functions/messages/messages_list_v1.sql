@@ -9,6 +9,7 @@
 -- Algorithm:  queues and their partitions by their last write, newest first, until none can hold anything newer
 --             than the page's last message. In each, the window and the status bound the offsets, so that
 --             what lies outside is not looked at; then its segments backwards, at most one page full.
+--             A partition's progress is read once. Only a message that may have copies needs message_standing_v1.
 -- Tables:     queues, log_partitions, log_segments, log_consumers, log_dlq, log_jobs (read)
 -- Locks:      none
 create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
@@ -45,12 +46,12 @@ begin
         return;
     end if;
     for v_queue in
-        select q.id, n.last_write_at
-        from queen.queues q
+        select q.id, n.last_write_at, q.filtered_groups is not null as has_filters
+        from queen.visible_queues_v1() as q
         cross join lateral (select x.last_write_at from queen.log_partitions x where x.queue_id = q.id
                             order by x.last_write_at desc limit 1) as n
         where (p_queue = '' or q.name = p_queue) and (p_namespace = '' or q.namespace = p_namespace)
-          and (p_task = '' or q.task = p_task) and queen.scope_lists_v1(q.name)
+          and (p_task = '' or q.task = p_task)
         order by n.last_write_at desc
     loop
         exit when v_queue.last_write_at < v_floor - interval '1 second';
@@ -85,6 +86,14 @@ begin
             end if;
             if p_status = 'completed' then
                 v_high := least(v_high, v_progress.completed_upto);
+            end if;
+            if v_queue.has_filters and p_status not in ('', 'dead_letter') then
+                v_listed := v_listed || queen.filter_listed_v1(v_part.id, p_status, v_low, v_high, v_need);
+            end if;
+            if p_status = 'completed' then
+                if v_queue.has_filters and v_progress.queue_mode_id is null then
+                    v_high := least(v_high, queen.filter_passed_v1(v_part.id, p_group => null));
+                end if;
             elsif p_status = 'pending' then
                 v_low := greatest(v_low, v_progress.completed_upto + 1);
             elsif p_status = 'processing' then
@@ -111,10 +120,12 @@ begin
                                                     where l.partition_id = v_part.id and l.base_offset <= v_low
                                                     order by l.base_offset desc limit 1), v_low)
                      and (p_status = ''
-                          or p_status = (select queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
-                                                                        v_progress.span_from, v_progress.span_to, r.status, v_progress.retrying)
-                                         from queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions,
-                                                                    v_progress.queue_mode_id) as r))
+                          or p_status = case
+                              when v_queue.has_filters then (select m.status from queen.message_standing_v1(v_part.id, k.o) as m)
+                              else (select queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
+                                                                   v_progress.span_from, v_progress.span_to, r.status, v_progress.retrying)
+                                    from queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions,
+                                                               v_progress.queue_mode_id) as r) end)
                    order by s.base_offset desc, k.o desc
                    limit v_need)) as t;
             continue when v_found.offsets is null;
@@ -152,17 +163,18 @@ begin
         cross join lateral queen.log_progress_v1(t.pid) as g
     )
     select g.pid, queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
-           queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status, r.retrying),
-           (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int - j.unconsumed,
+           coalesce(m.status, queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status, r.retrying)),
+           coalesce(m.consumed_by, (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int - j.unconsumed),
            cardinality(r.committed), coalesce(j.lease_expires_at, r.lease_expires_at),
            case when g.first and b.fits then
                (select s.blob from queen.log_segments s where s.partition_id = g.pid and s.base_offset = g.base) end,
-           coalesce(j.facts::text, '')
+           coalesce(m.facts::text, j.facts::text, '')
     from page g
     join progress r on r.pid = g.pid
     cross join lateral queen.message_rows_v1(g.pid, g.off, r.group_ids, r.positions, r.queue_mode_id) as j
     cross join lateral queen.log_catalog_v1(g.pid) as lp
     join queen.queues q on q.id = lp.queue_id
+    left join lateral (select * from queen.message_standing_v1(g.pid, g.off) where q.filtered_groups is not null offset 0) as m on true
     left join bytes b on b.pid = g.pid and b.base = g.base
     order by g.n;
 end

@@ -5,9 +5,7 @@
 -- Algorithm:  leases, retries and usually pending messages are only in active partitions, and the
 --             catalog knows the others that have dead letters. Any other listing follows an index,
 --             so its reader may stop early.
---             The dead letters of a filtered group count for the source's partition.
--- Tables:     log_partitions, log_catalog, queues, those of log_active_v1, filter_active_v1 and
---             queue_idle_v1 (read)
+-- Tables:     log_partitions, log_catalog, those of shown_active_v1 and queue_idle_v1 (read)
 -- Locks:      none
 create or replace function queen.messages_partitions_v1(
     p_queue_id uuid, p_partition text, p_status text, p_since timestamptz
@@ -27,24 +25,15 @@ as $$
             from queen.partitions_named_v1(p_queue_id, p_partition) as k (id)
             union
             select a.id
-            from queen.log_active_v1(p_queue_id) as a
+            from queen.shown_active_v1(p_queue_id) as a
             where p_partition = ''
             union
             select k.id
-            from (
-                select k.id
-                from queen.log_catalog k
-                where k.queue_id = p_queue_id and k.dead > 0
-                union all
-                select original.id
-                from queen.queues hidden
-                join queen.log_catalog copies on copies.queue_id = hidden.id and copies.dead > 0
-                cross join lateral queen.log_catalog_named_v1(p_queue_id, copies.name) as original
-                where hidden.filter_of = p_queue_id
-                union all
-                select a.id from queen.filter_active_v1(p_queue_id) as a
-            ) as k
-            where p_partition = '' and p_status = 'dead_letter'
+            from queen.log_catalog k
+            where p_partition = ''
+              and p_status = 'dead_letter'
+              and k.queue_id = p_queue_id
+              and k.dead > 0
         ) as chosen
         cross join lateral queen.log_partition_v1(chosen.id) as p
         where (select few from choice) and p.last_write_at >= p_since

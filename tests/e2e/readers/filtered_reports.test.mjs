@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { feedEntries, idsOf } from '../../lib/feed.mjs';
-import { FilteredGroup, MATCH } from '../../lib/filters.mjs';
+import { FilteredGroup, MATCH, WHERE } from '../../lib/filters.mjs';
 import { checkout } from '../../lib/instance.mjs';
-import { cutMessages, freshMetrics, hiddenNames, holdCopying } from '../../lib/internals/filters.mjs';
+import { bytesWithCopies, cutMessages, freshMetrics, hiddenNames, holdCopying, restPartitions } from '../../lib/internals/filters.mjs';
 import { FILTER_PATIENCE, holding } from '../../lib/internals/named_timers.mjs';
 import { measureQueues } from '../../lib/internals/retention_bytes.mjs';
 import { ageMessages } from '../../lib/internals/segments.mjs';
-import { Batch, unique } from '../../lib/queen.mjs';
+import { Batch, unique, until } from '../../lib/queen.mjs';
 import { useSqs } from '../../lib/sqs.mjs';
 
 const c = useSqs({ workers: 1, env: holding(FILTER_PATIENCE) });
@@ -94,6 +94,60 @@ describe("a filtered group's backlog counts", () => {
         assert.deepEqual(await deletes({ retentionSeconds: 3600 }), [{ queue: g.queue, messages: 5, unread: 2, exact: true }]);
         assert.deepEqual(await deletes({ completedRetentionSeconds: 3600 }), [{ queue: g.queue, messages: 2, unread: 0, exact: true }]);
         assert.equal((await g.call('DELETE', `/api/v1/queues/${g.queue}/clear?counts=true`)).skipped, 2);
+    });
+});
+
+describe('the reports of a group that skips messages', () => {
+    const listed = async (g, query) => (await json(`messages?queue=${g.queue}&${query}`)).messages.map((m) => m.transactionId).join(' ');
+
+    it('give a status to its matches, and call the others completed', async () => {
+        const g = await busy();
+        await g.push(['n6', 'n7', 'y8', 'n9']);
+        await g.depth();
+        await restPartitions(c.instance, g.queue);
+        const statuses = ['dead_letter', 'processing', 'pending', 'completed'];
+        const lists = await Promise.all(statuses.map((status) => listed(g, `status=${status}`)));
+        assert.deepEqual(lists, ['y0', 'y2', 'y8 y5 y4', 'n9 n7 n6 n3 n1']);
+        assert.equal(await listed(g, 'status=completed&partition=P&toOffset=7&limit=2&offset=1'), 'n6 n3');
+        assert.equal(await listed(g, 'status=pending&partition=P&toOffset=6'), 'y4');
+        for (const { partitionId, transactionId, status } of (await json(`messages?queue=${g.queue}`)).messages) {
+            assert.ok(lists[statuses.indexOf(status)].includes(transactionId), `${transactionId} is ${status}`);
+            assert.equal((await json(`messages/${partitionId}/${transactionId}`)).status, status);
+        }
+    });
+
+    it('leave the status to the queue mode, if the queue has it', async () => {
+        const g = await FilteredGroup.start(c.queen);
+        await g.push(['y0', 'n1', 'y2', 'n3']);
+        await g.take(['y0'], { batch: 1 });
+        await c.queen.take(g.queue, ['y0', 'n1'], { batch: 2, autoAck: true });
+        assert.deepEqual([await listed(g, 'status=completed'), await listed(g, 'status=pending')], ['n1 y0', 'n3 y2']);
+    });
+
+    it('show its cursor at the next match, or else at the end', async () => {
+        const g = await FilteredGroup.start(c.queen);
+        await g.push(['y0', 'n1', 'n2', 'y3']);
+        await g.take(['y0'], { batch: 1, autoAck: true });
+        await g.push(['n0', 'n1'], 'Q');
+        await g.depth();
+        const rows = (await g.call('GET', g.path)).partitions.map((row) => [row.partition, row.cursor, row.highWatermark, row.offsetLag]);
+        assert.deepEqual(rows, [['P', 3, 4, 1], ['Q', 2, 2, 0]]);
+    });
+
+    it("count its acks as the queue's consumption, and its copies in the queue's size", async () => {
+        const g = await FilteredGroup.start(c.queen);
+        await g.push(['y0', 'n1', 'n2', 'y3']);
+        await g.take(['y0'], { batch: 1, autoAck: true });
+        await until(() => measureQueues(c.instance), 'a measurement');
+        const [row] = (await json(`resources/queues?count=true&search=${g.queue}`)).queues;
+        const bytes = await bytesWithCopies(c.instance, g.queue);
+        assert.deepEqual([row.consumed, row.retainedBytes, (await json(`resources/queues/${g.queue}`)).retainedBytes], [1, bytes, bytes]);
+        assert.ok((await freshMetrics(c.instance)).includes(`queen_queue_retained_bytes{queue="${g.queue}"} ${bytes}\n`));
+    });
+
+    it('mark it in queenctl why, also before its first match', async () => {
+        const g = await FilteredGroup.start(c.queen);
+        assert.ok((await c.instance.queenctl('why', g.queue)).includes(`where ${WHERE}`));
     });
 });
 
