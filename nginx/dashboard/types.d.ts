@@ -47,6 +47,7 @@ declare namespace Api {
     }
     interface Partition { name: string; lastWriteAt: string | null; messages: Load; oldestSeconds: number | null }
     interface Group {
+        filtered?: boolean; where?: string;
         name: string; queueName: string; partitionCursors: number; partitionsWithLag: number;
         totalLag: number | null; maxTimeLag: number | null; subscriptionMode: string | null; paused?: boolean; queuePaused?: boolean; noWorker?: boolean;
         expiredUnread?: number; lastExpiredAt?: string; reader?: string; awaitsFirstPop?: boolean; ownOptions?: GroupOptions; notSubscribed?: boolean;
@@ -74,7 +75,7 @@ declare namespace Api {
         paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean; awaitsFirstPop?: boolean;
     }
     interface Cause { cause: string; total: number; pending: number; groups: string[] }
-    interface Suspects { from: number; to: number; otherPartitions: number; headOnly: boolean }
+    interface Suspects { from: number; to: number; offsets?: number[]; otherPartitions: number; headOnly: boolean }
     interface Cursor {
         partition: string; partitionId: string; consumerGroup: string; state: string; explanation: string; remedy: string;
         cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;

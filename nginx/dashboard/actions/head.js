@@ -118,10 +118,11 @@ export async function deadLetterIn(queue, consumerGroup, { partition, partitionI
 }
 
 /** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Api.Suspects} suspects */
-export async function showBatch(queue, { partition, partitionId }, { from, to }) {
+export async function showBatch(queue, { partition, partitionId, batchSize: size }, { from, to, offsets }) {
+    const wanted = offsets?.map((offset) => ({ offset, limit: 1 })) ?? [{ offset: from }];
     /** @type {{entries: {records: Api.Fetched[]}[]}} */
-    const { entries: [{ records }] } = await post('fetch', { entries: [{ queue, partition, offset: from }] });
-    const shown = records.filter(({ offset }) => offset <= to).slice(0, SHOWN_SUSPECTS), size = to - from + 1;
+    const { entries } = await post('fetch', { entries: wanted.map((entry) => ({ queue, partition, ...entry })) });
+    const shown = entries.flatMap(({ records }) => records).filter(({ offset }) => offset <= to).slice(0, SHOWN_SUSPECTS);
     show(`Suspect batch in ${partition}`, [
         shown.length < size && el('p', 'muted', `The first ${number(shown.length)} of ${count(size, 'message')}.`),
         table(shown, [

@@ -42,7 +42,7 @@ function headMessage(queue, cursor) {
     const first = jobOrMessageLink({ queue, partitionId, transactionId: message.transactionId, offset: message.offset, consumerGroup });
     if (!batch) return [el('p', 'muted', cursor.failing ? 'Failing message: ' : 'Head message: ', first), payloadPreview(message, 'data')];
     return [
-        el('p', 'muted', `Suspect batch: ${count(batch.to - batch.from + 1, 'message')} from `, first,
+        el('p', 'muted', `Suspect batch: ${count(cursor.batchSize, 'message')} from `, first,
             batch.otherPartitions > 0 && `, and those of ${count(batch.otherPartitions, 'other partition')}`),
         el('p', '', 'Any of them may cause the crash. ', action('Show the batch', () => showBatch(queue, cursor, batch), 'link')),
     ];

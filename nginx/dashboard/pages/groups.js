@@ -6,7 +6,7 @@ import { isAdmin, mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { listing, searchAndSort } from '../ui/listing.js';
-import { badge, buttons, countLink, groupLink, heading, noWorkerBadge, queueLink, readerLink } from '../ui/parts.js';
+import { badge, buttons, countLink, filterMark, groupLink, heading, noWorkerBadge, queueLink, readerLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @type {import('../ui/table.js').Column<Api.Group>} */
@@ -28,7 +28,8 @@ export function groupListing(query, ordered = true) {
         render: (rows) => table(rows, [
             ['Group', (row) => [groupLink(row.queueName, row.name),
                 row.paused && [' ', badge('paused')], row.queuePaused && [' ', badge('queue_paused')],
-                (row.awaitsFirstPop || row.notSubscribed) && [' ', badge('no_pop_yet')], row.ownOptions && [' ', badge('own_options')]]],
+                (row.awaitsFirstPop || row.notSubscribed) && [' ', badge('no_pop_yet')], row.ownOptions && [' ', badge('own_options')],
+                filterMark(row)]],
             ['Queue', (row) => [queueLink(row.queueName), noWorkerBadge(row.queueName, row)]],
             ['Pending', (row) => countLink(row.totalLag ?? 0, 'queue', { queue: row.queueName, consumerGroup: row.name }), 'figure'],
             ['Oldest pending', (row) => duration(row.totalLag ? row.maxTimeLag : null), 'figure'],

@@ -6,7 +6,7 @@ import { NONE, number, since } from '../core/format.js';
 import { mayWrite } from '../core/session.js';
 import { action } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
-import { badge, buttons, card, link, notice, queueLink } from '../ui/parts.js';
+import { badge, buttons, card, groupLink, link, notice, queueLink } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 /** @param {Api.RouteLink} row @param {string} reader whose diagnosis has the remedy */
@@ -15,13 +15,16 @@ function state({ obstacle, obstacleDetail, lag }, reader) {
     return [link(badge(obstacle), 'queue', { queue: reader, tab: 'diagnosis' }), obstacleDetail && el('p', 'muted', obstacleDetail)];
 }
 
+/** @param {Api.RouteLink} row */
+const condition = ({ where }) => (where === null ? el('span', 'muted', 'Every message') : el('code', '', where));
+
 /** @param {'Source' | 'Reader'} role @param {Api.RouteLink[]} rows @param {Api.RouteCount[] | undefined} counts
  * @param {string} queue the page's own @param {import('../ui/dom.js').Content[]} more */
 function routeCard(role, rows, counts, queue, ...more) {
-    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.queue === row.queue && entry.group === row.group);
+    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.queue === row.queue && entry.group === undefined);
     const element = card(`${role}s`, table(rows, [
-        [role, (row) => (row.group === undefined ? queueLink(row.queue) : `Group ${row.group}`)],
-        ['Condition', ({ where }) => (where === null ? el('span', 'muted', 'Every message') : el('code', '', where))],
+        [role, (row) => queueLink(row.queue)],
+        ['Condition', condition],
         ['Lag', (row) => number(row.lag), 'figure'],
         ['Oldest unread', ({ oldestUnconsumedAt: oldest }) => (oldest ? since(oldest) : NONE), 'figure'],
         ['Judged', (row) => number(countsOf(row)?.judged ?? 0), 'figure'],
@@ -33,14 +36,32 @@ function routeCard(role, rows, counts, queue, ...more) {
     return element;
 }
 
+/** How far the conditions are. What their groups have consumed is on the tab Groups.
+ * @param {Api.RouteLink[]} rows @param {Api.RouteCount[] | undefined} counts @param {string} queue */
+function filterCard(rows, counts, queue) {
+    const countsOf = (/** @type {Api.RouteLink} */ row) => counts?.find((entry) => entry.group === row.group);
+    const element = card('Filtered groups', table(rows, [
+        ['Group', (row) => groupLink(queue, row.group ?? null)],
+        ['Condition', condition],
+        ['Not judged yet', (row) => number(row.lag), 'figure'],
+        ['Judged', (row) => number(countsOf(row)?.judged ?? 0), 'figure'],
+        ['Matched', (row) => number(countsOf(row)?.matched ?? 0), 'figure'],
+        rows.some((row) => row.obstacle) && ['Obstacle', (row) => row.obstacle && state(row, queue)],
+    ]));
+    element.classList.add('route');
+    return element;
+}
+
 /** @param {string} queue @param {Api.Queue} found */
-export function routeCards(queue, { route: { from, partitionBy, readers } = {}, routeCounts, options }) {
+export function routeCards(queue, { route: { from, partitionBy, readers = [] } = {}, routeCounts, options }) {
+    const queues = readers.filter(({ group }) => group === undefined), groups = readers.filter(({ group }) => group !== undefined);
     return [
         from && routeCard('Source', from, routeCounts?.from, queue,
             partitionBy !== undefined && el('p', 'muted', 'partitionBy: ', el('code', '', partitionBy)),
             options.dedupBy !== undefined && el('p', 'muted', 'dedupBy: ', el('code', '', String(options.dedupBy))),
             mayConfigure(options) && buttons(action('Edit sources', () => editSources(queue)))),
-        readers && routeCard('Reader', readers, routeCounts?.readers, queue),
+        queues.length > 0 && routeCard('Reader', queues, routeCounts?.readers, queue),
+        groups.length > 0 && filterCard(groups, routeCounts?.readers, queue),
     ];
 }
 

@@ -80,6 +80,9 @@ export const noWorkerBadge = (queue, { noWorker }) => noWorker && [' ', el('a', 
     className: 'badge bad', title: 'Jobs are ready, and nobody asks for them. Start or restart a worker.', href: address('queue', { queue, tab: 'workers' }),
 }, 'no worker')];
 
+/** Marks a filtered group, and shows its condition. @param {{filtered?: boolean, where?: string}} group */
+export const filterMark = ({ filtered, where }) => filtered && el('div', 'filter-mark', badge('filtered'), ' ', el('code', '', where));
+
 /** @param {string | null | undefined} value */
 export const time = (value) => value && el('time', { dateTime: value, title: value }, localTime(value));
 
