@@ -5,7 +5,6 @@
 create or replace function queen.queue_with_filters_v1(p_queue text)
 returns uuid[]
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off
 as $$
 declare
     c_id constant uuid := (select queues.id from queen.queues where queues.name = p_queue);
