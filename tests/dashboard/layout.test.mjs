@@ -1,13 +1,13 @@
 // With long names, nothing overprints or is cut off on any page. QUEEN_TEST_SCREENSHOTS names a folder for pictures.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { HOUR, wide } from '../lib/jobs.mjs';
 import { storeBlock } from '../lib/internals/host_knowledge.mjs';
 import { until, useQueen } from '../lib/queen.mjs';
 import { Dashboard, launch } from './lib/browser.mjs';
 import { layoutFaults } from './lib/layout.mjs';
+import { PAGES } from './lib/pages.mjs';
 
 const SCREENS = [{ width: 1280, height: 800 }, { width: 360, height: 720 }];
 const long = (name) => `${name}_customer_notifications_for_the_european_warehouses_and_their_suppliers`;
@@ -86,9 +86,7 @@ describe('dashboard with long names', () => {
     after(() => browser?.close());
 
     it('is measured on every page', () => {
-        const main = fs.readFileSync(new URL('../../nginx/dashboard/main.js', import.meta.url), 'utf8');
-        const pages = [...main.matchAll(/([\w-]+)'?: \w+Page\b/g)].map(([, page]) => page);
-        assert.deepEqual(new Set(views().map(([page]) => page)), new Set(pages));
+        assert.deepEqual(new Set(views().map(([page]) => page)), PAGES);
     });
 
     it('fits a laptop and a phone', async () => {
