@@ -1,4 +1,6 @@
 // The steps and outcomes that a run must contain. A walk that no longer reaches one of them would pass without testing it.
+import { BEGINNING_NAMES, FILTERED_STEP_NAMES } from './filtered/steps.mjs';
+import { CALLS, WAYS } from './filtered/tenant.mjs';
 import { REQUIRED_PAIRS } from './jobs/pairs.mjs';
 import { FLOW_KEY_WEIGHTS, JOB_WEIGHTS } from './jobs/walk.mjs';
 import { KINDS } from './lists/queues.mjs';
@@ -122,6 +124,10 @@ const SUBSCRIPTION_CASES = {
     'group deleted': ['with its labels'],
 };
 
+const FILTERED_SUBSCRIPTION_CASES = {
+    filtered: ['first pop of an unknown group', 'first pop after a seek', 'first pop after labels', 'pop by labels', 'seek to the start', 'seek to the end'],
+};
+
 const SIZE_CASES = {
     retentionBytes: [
         'nothing to delete', 'several partitions', 'partition emptied', 'leased message', 'replayed copy', 'ahead of a reader',
@@ -131,8 +137,20 @@ const SIZE_CASES = {
     retention: ['expired unread'],
 };
 
+const FILTERED_CASES = {
+    step: [...FILTERED_STEP_NAMES, 'truncateLog', 'clear', 'setAside'],
+    'filtered pop': [...Object.keys(WAYS), 'by namespace', 'over a non-match'],
+    filtered: [
+        ...Object.keys(CALLS), ...[...BEGINNING_NAMES, 'with dead letters'].map((how) => `made again ${how}`),
+        'next of an ack', 'link by name', 'link by partitionId', 'position beyond the end', 'position just after a push', 'seek to a non-match', 'seek back after new',
+        'replay to the group', 'replay to all groups', 'dead letters erased', 'matches expired unread',
+    ],
+};
+
 const named = (cases) => Object.entries(cases).flatMap(([topic, names]) => names.map((name) => `${topic}: ${name}`));
 export const REQUIRED_CASES = named(CASES);
+export const REQUIRED_FILTERED_CASES = named(FILTERED_CASES);
+export const REQUIRED_FILTERED_SUBSCRIPTION_CASES = named(FILTERED_SUBSCRIPTION_CASES);
 export const REQUIRED_JOB_CASES = [...named(JOB_CASES), ...REQUIRED_PAIRS];
 export const REQUIRED_LIST_CASES = named(LIST_CASES);
 export const REQUIRED_SIZE_CASES = named(SIZE_CASES);

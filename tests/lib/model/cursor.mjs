@@ -14,6 +14,12 @@ export function countMoves(cursors, targetOf) {
     return { skipped: sum(1) - aside, redelivered: sum(-1) + leased };
 }
 
+/* The same for a seek. One that reaches what a filtered group has never judged counts the non-matches there as redelivered. */
+export function countSeek(cursors, targetOf) {
+    const { skipped, redelivered } = countMoves(cursors, targetOf);
+    return cursors.some((cursor) => cursor.log.mayBeUnjudged?.(targetOf(cursor))) ? { skipped } : { skipped, redelivered };
+}
+
 export class Cursor {
     next = 0; // the first offset that is not settled
     batch = null; // {lease, from, end, attempt, leasedAt, expiresAt}, kept after its lease has expired

@@ -12,23 +12,23 @@ export class DeadLetters {
     /* The payload of a deleted message is gone, and its dead letter cannot be replayed, unless it was a copy of its own. */
     add(cursor, offset, isCopy = false, nackedBy = null) {
         const { log } = cursor;
-        const message = log.messages[offset];
+        const message = log.source.messages[log.toQueue(offset)];
         const body = offset < log.start && !isCopy ? null : message.body;
-        const isReplaced = (letter) => body && letter.rewound && letter.cursor === cursor && letter.message.offset === offset;
+        const isReplaced = (letter) => body && letter.rewound && letter.cursor === cursor && letter.message.offset === message.offset;
         this.letters = [...this.letters.filter((letter) => !isReplaced(letter)), { cursor, message, body, nackedBy }];
     }
 
     /* Replays those of the chosen dead letters that belong to this log, as one copy of each original.
      * Returns the copies, whose ids the server chooses. */
     replay(log, chosen) {
-        const letters = chosen.filter(({ cursor, body }) => cursor.log === log && body).sort((a, b) => a.message.offset - b.message.offset);
+        const letters = chosen.filter(({ cursor, body }) => cursor.log.source === log && body).sort((a, b) => a.message.offset - b.message.offset);
         const needed = letters.filter((letter) => !this.#awaitsCopy(letter)).map(originalOf);
         const originals = [...new Set(letters.map(originalOf))].filter((original) => needed.includes(original));
         const { end } = log;
         log.appendSegment(originals.map((original) => ({ body: original.body, original })));
         const copies = log.messages.slice(end);
         const served = this.letters.filter((letter) => (
-            letter.body && copies.some(({ original, offset }) => original === originalOf(letter) && offset >= letter.cursor.next)));
+            letter.body && copies.some(({ original, offset }) => original === originalOf(letter) && letter.cursor.log.fromQueue(offset) >= letter.cursor.next)));
         this.letters = this.letters.filter((letter) => !letters.includes(letter) && !served.includes(letter));
 
         if (copies.length > 0) this.queue.saw('replay: new copy');
@@ -43,7 +43,7 @@ export class DeadLetters {
         const { maxWaitTimeSeconds, retentionEnabled, retentionSeconds, retentionBytes } = this.queue.options;
         if (maxWaitTimeSeconds > 0 || (retentionEnabled && (retentionSeconds > 0 || retentionBytes > 0))) return false;
         const { cursor, message } = letter;
-        return cursor.log.messages.slice(Math.max(cursor.head, message.offset + 1)).some(({ original, offset }) => (
+        return cursor.log.messages.slice(Math.max(cursor.head, cursor.log.fromQueue(message.offset) + 1)).some(({ original, offset }) => (
             original === originalOf(letter) && !cursor.aside.includes(offset)));
     }
 }

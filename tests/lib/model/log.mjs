@@ -15,6 +15,19 @@ export class Log {
         return this.messages.length;
     }
 
+    /* A filtered group's cursor has a Matches in place of the log. There, these three translate between its offsets and the queue's. */
+    get source() {
+        return this;
+    }
+
+    toQueue(offset) {
+        return offset;
+    }
+
+    fromQueue(offset) {
+        return offset;
+    }
+
     age(offset) {
         return this.queue.now - this.messages[offset].pushedAt;
     }

@@ -39,7 +39,7 @@ export class QueueModel {
     }
 
     cursorsOn(log) {
-        return this.cursors.filter((cursor) => cursor.log === log);
+        return this.cursors.filter((cursor) => cursor.log.source === log);
     }
 
     cursorsOf(group) {
@@ -77,18 +77,22 @@ export class QueueModel {
 
     /* skipped: the messages that the slowest group of each partition had yet to complete. */
     clear(logs) {
-        if (logs.some((log) => log.start === log.end && this.cursorsOn(log).some(({ next, batch }) => batch || next !== log.end))) {
+        if (logs.flatMap((log) => this.cursorsOn(log)).some(({ log, next, batch }) => log.start === log.end && (batch || next !== log.end))) {
             throw new Unspecified('a clear of an empty partition, whose cursors move only until it comes to rest');
         }
         const counts = { cleared: 0, skipped: 0, redelivered: 0 };
         for (const log of logs) {
             counts.cleared += log.end - log.start;
-            counts.skipped += log.messages.filter(({ offset }) => (
-                this.cursorsOn(log).some(({ head, aside }) => offset >= head && !aside.includes(offset)))).length;
+            counts.skipped += Math.max(...this.cursorsOn(log).map((cursor) => this.#unfinishedIn(cursor.log)));
             log.start = log.emptiedAt = log.end;
-            for (const cursor of this.cursorsOn(log)) cursor.moveTo(log.end);
+            for (const cursor of this.cursorsOn(log)) cursor.moveTo(cursor.log.end);
         }
         return counts;
+    }
+
+    #unfinishedIn(log) {
+        const cursors = this.cursors.filter((cursor) => cursor.log === log);
+        return log.messages.filter(({ offset }) => cursors.some(({ head, aside }) => offset >= head && !aside.includes(offset))).length;
     }
 
     /* The group starts anew at its next pop. Only its pause stays. */
@@ -128,7 +132,8 @@ export class QueueModel {
     }
 
     applyRetention() {
-        for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(({ settledEnd }) => settledEnd)));
+        const consumed = ({ log, settledEnd }) => log.toQueue(Math.max(settledEnd, log.start));
+        for (const log of this.logs) log.applyRetention(Math.min(...this.cursorsOn(log).map(consumed)));
         for (const cursor of this.cursors) cursor.forgetDeletedFailure();
     }
 }

@@ -9,7 +9,7 @@ export const WAIT = { wait: true, timeout: 60000 };
 export function someMessage(t, log = t.random.pick(t.model.logs)) {
     const number = ++t.lastBody;
     const reuses = log.end > 0 && t.random.chance(t.model.options.dedupWindowSeconds === 0 ? 0.5 : 0.1);
-    return { log, id: reuses ? t.random.pick(log.messages.slice(-3)).id : `m${number}`, body: `${t.name}${number}` };
+    return { log, id: reuses ? t.random.pick(log.messages.slice(-3)).id : `m${number}`, body: t.someBody(number) };
 }
 
 export const someMessages = (t, count) => Array.from({ length: count }, () => someMessage(t));
@@ -45,7 +45,7 @@ export function claim(t, cursors, parameters) {
 
 /* Pops on the server, and resolves to the messages. */
 export async function receive(t, target, host) {
-    const answer = await t.request('GET', target, undefined, host);
+    const answer = await t.pop(target, host);
     if (answer.status !== 204 && answer.status !== 200) t.expect(`${target}: ${answer.text}`, answer.status, 200);
     return answer.status === 200 ? answer.json.messages : [];
 }
@@ -54,7 +54,7 @@ export function expectClaims(t, target, received, claims, { autoAck }) {
     received.sort((a, b) => a.partition.localeCompare(b.partition));
     t.expect(`${target} ${claims.map(({ cursor, lease }) => `${cursor.name}=L${lease.grantedAt}`)}`,
         received.map((m) => `${m.partition}@${m.offset} ${m.transactionId} ${m.data} #${m.deliveryAttempt}`),
-        claims.flatMap(({ cursor, messages }) => messages.map((m) => `${cursor.log.name}@${m.offset} ${m.id} ${m.body} #${m.attempt}`)));
+        claims.flatMap(({ cursor, messages }) => messages.map((m) => `${cursor.log.name}@${cursor.log.toQueue(m.offset)} ${m.id} ${m.body} #${m.attempt}`)));
     for (const { cursor, lease } of claims) {
         const { partitionId, leaseId } = received.find(({ partition }) => partition === cursor.log.name);
         t.partitionIds.set(cursor.log, partitionId);

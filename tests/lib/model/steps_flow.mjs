@@ -85,7 +85,7 @@ async function pushToPoll(t, cursor, meanwhile) {
     poll.catch(() => {}); // reported below, unless another request fails first
     await expectBacklogs(t); // gives the poll time to park, but the result is the same if it has not
     if (meanwhile) await onSomeHost(t, meanwhile);
-    await push(t, [{ log, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` }]);
+    await push(t, [{ log: log.source, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` }]);
     t.model.saw(`waiting poll: ${flow.hold ?? 'not held'}`);
     if (flow.hold) await expectBacklogs(t);
     while (flow.hold) await onSomeHost(t, () => lift(t, flow));
@@ -98,7 +98,7 @@ export async function followAcks(t) {
     if (!cursor || cursor.flow.hold || maxConcurrency || rateLimit || t.model.cursorsOf(cursor.group).some(({ state }) => state === 'ready')) return false;
     const parameters = { batch: 1, autopilot: t.random.chance(0.5) || undefined };
     const target = popTarget(queuePath(t), cursor.group, { ...parameters, ...WAIT });
-    await push(t, [1, 2, 3].map(() => ({ log: cursor.log, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` })));
+    await push(t, [1, 2, 3].map(() => ({ log: cursor.log.source, id: `m${++t.lastBody}`, body: `${t.name}${t.lastBody}` })));
     for (let delivery; cursor.head + (delivery ? 1 : 0) < cursor.log.end; delivery = t.deliveries.at(-1)) {
         const poll = receive(t, target);
         poll.catch(() => {}); // as in pushToPoll
@@ -142,7 +142,7 @@ export async function contend(t) {
     const pops = t.random.pick([flow.leavesChoice(cursors, 1) && racePops, hasOneLimit && popAll].filter(Boolean));
     if (!pops) return false;
     flow.spend((await pops(t, cursors)).length);
-    const positions = cursors.map(({ log, head }) => ({ queue: t.queue, consumerGroup: flow.group, partition: log.name, offset: head }));
+    const positions = cursors.map(({ log, head }) => ({ queue: t.queue, consumerGroup: flow.group, partition: log.name, offset: log.toQueue(head) }));
     t.expect(`positions back to ${cursors.map(({ name, head }) => `${name}@${head}`)}`, (await t.call('POST', '/transaction', { positions })).success, true);
     for (const cursor of cursors) cursor.moveTo(cursor.head);
 }

@@ -1,6 +1,6 @@
 // The steps of an operator, and the reads that compare the stored state with the model.
 import { query } from '../queen.mjs';
-import { countMoves } from './cursor.mjs';
+import { countSeek } from './cursor.mjs';
 import { HOUR } from './options.mjs';
 import { popPartition } from './steps_deliver.mjs';
 import { GROUPS } from './tenant.mjs';
@@ -8,29 +8,32 @@ import { GROUPS } from './tenant.mjs';
 const DIAGNOSES = ['crash_loop', 'duplicate_step'];
 const READY_STATES = ['lease_expired', 'retrying', 'waiting', ...DIAGNOSES];
 
-export const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log)}/${encodeURIComponent(id)}`;
-const letterText = ({ cursor, message, body }) => `${cursor.name} ${message.id} ${body ?? 'expired'}`;
-const listedText = ({ consumerGroup, partition, transactionId, data, payloadExpired }) => (
-    `${consumerGroup}/${partition} ${transactionId} ${payloadExpired ? 'expired' : data}`);
+/* Until a pop has told a filtered group's partitionId, the queue's stands for it. */
+export const messagePath = (t, log, id) => `/messages/${t.partitionIds.get(log) ?? t.partitionIds.get(log.source)}/${encodeURIComponent(id)}`;
+const letterText = ({ cursor, message, body }) => `${cursor.name}@${message.offset} ${message.id} ${body ?? 'expired'}`;
+const listedText = ({ consumerGroup, partition, offset, transactionId, data, payloadExpired }) => (
+    `${consumerGroup}/${partition}@${offset} ${transactionId} ${payloadExpired ? 'expired' : data}`);
 
 export async function fetchFrom(t, log, offset) {
     return (await t.call('POST', '/fetch', { entries: [{ queue: t.queue, partition: log.name, offset }] })).entries[0];
 }
 
+const membersLike = (expected, answer) => Object.fromEntries(Object.keys(expected).map((name) => [name, answer[name]]));
+
 /* Compares the members that the model knows, which include the counts of an action that moves cursors. */
 export function expectCounts(t, action, detail, answer, expected) {
-    t.expect(`${action} ${detail}`, Object.fromEntries(Object.keys(expected).map((name) => [name, answer[name]])), expected);
+    t.expect(`${action} ${detail}`, membersLike(expected, answer), expected);
     for (const name of ['skipped', 'redelivered']) if (expected[name] > 0) t.model.saw(`${action}: ${name}`);
 }
 
 /* To the first message that is younger than `hours`; 0 is the end. Several cursors are all those of a group. */
-async function seekCursors(t, cursors, hours = t.random.pick([0, 2, 30, 200])) {
+export async function seekCursors(t, cursors, hours = t.random.pick([0, 2, 30, 200])) {
     const [first] = cursors;
     const path = `/consumer-groups/${first.group}/queues/${t.queue}${cursors.length === 1 ? `/partitions/${first.log.name}` : ''}/seek`;
     const target = hours === 0 ? { toEnd: true } : { timestamp: new Date(Date.now() - (hours - 0.5) * HOUR * 1000) };
     const offsetOf = ({ log }) => log.messages.slice(log.start).find(({ offset }) => log.age(offset) < hours * HOUR)?.offset ?? log.end;
-    const detail = `${cursors.map((cursor) => `${cursor.name}@${offsetOf(cursor)}`)}, ${hours} h ago`;
-    const expected = { success: true, ...countMoves(cursors, offsetOf) };
+    const detail = `${cursors.map((cursor) => `${cursor.name}@${cursor.log.toQueue(offsetOf(cursor))}`)}, ${hours} h ago`;
+    const expected = { success: true, ...countSeek(cursors, offsetOf) };
     if (t.random.chance(0.3)) expectCounts(t, 'dry seek', detail, await t.call('POST', path, { ...target, dryRun: true }), expected);
     expectCounts(t, 'seek', detail, await t.call('POST', `${path}?counts=true`, target), expected);
     for (const cursor of cursors) cursor.moveTo(offsetOf(cursor));
@@ -44,14 +47,18 @@ export async function clear(t) {
     expectCounts(t, 'clear', log?.name ?? 'all', await t.call('DELETE', `/queues/${t.queue}/clear${query({ partition: log?.name, counts: true })}`), expected);
 }
 
-/* The group's consumers keep running, and their next pop registers it again. */
-export async function removeGroup(t) {
-    const flow = t.random.pick(t.model.flows);
+export async function deleteGroup(t, flow) {
     const { groups } = await t.call('GET', `/resources/queues/${t.queue}/why`);
     const { skippedIfRemoved: skipped, redeliveredIfRemoved: redelivered } = groups.find(({ name }) => name === flow.group);
     const expected = t.model.removeGroup(flow);
-    t.expect(`if ${flow.group} were removed`, { skipped, redelivered }, expected);
+    t.expect(`if ${flow.group} were removed`, membersLike(expected, { skipped, redelivered }), expected);
     expectCounts(t, 'remove group', flow.group, await t.call('DELETE', `/consumer-groups/${flow.group}/queues/${t.queue}?counts=true`), expected);
+}
+
+/* The group's consumers keep running, and their next pop registers it again. */
+export async function removeGroup(t) {
+    const flow = t.random.pick(t.model.flows);
+    await deleteGroup(t, flow);
     await popPartition(t, t.random.pick(t.model.cursorsOf(flow.group)));
 }
 
@@ -106,7 +113,7 @@ export async function replayMany(t) {
     await expectCopies(t, letters);
 }
 
-/* Sent twice. A listing has no offsets, so this skips dead letters that look alike. */
+/* Sent twice. This skips dead letters that look alike in a listing. */
 export async function replayOne(t) {
     const { letters } = t.model.deadLetters;
     const letter = t.random.pick(letters);
@@ -136,7 +143,7 @@ export async function expectBacklogs(t) {
     const { partitions } = await t.call('GET', `/resources/queues/${t.queue}/why`);
     const behind = t.model.cursors.filter(({ head, log }) => head < log.end);
     t.expect('backlogs', partitions.map((p) => `${p.consumerGroup}/${p.partition}@${p.head.offset}+${p.pending} ${stateOf(t, p)}`).sort(),
-        behind.map((cursor) => `${cursor.name}@${cursor.head}+${t.model.pendingOf(cursor)} ${cursor.heldState}`).sort());
+        behind.map((cursor) => `${cursor.name}@${cursor.log.toQueue(cursor.head)}+${t.model.pendingOf(cursor)} ${cursor.heldState}`).sort());
     for (const { heldState } of behind) t.model.saw(`why: ${heldState}`);
 }
 

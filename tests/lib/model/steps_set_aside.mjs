@@ -26,7 +26,7 @@ async function setAside(t) {
     const { offset, id } = cursor.log.messages[cursor.failures.offset];
     const leaseEnded = cursor.liveLease !== null;
     const redelivered = cursor.leasedCount - Number(leaseEnded && offset < cursor.batch.end);
-    const path = `${messagePath(t, cursor.log, id)}/dlq${query({ offset, counts: true })}`;
+    const path = `${messagePath(t, cursor.log, id)}/dlq${query({ offset: cursor.log.toQueue(offset), counts: true })}`;
     const { status, json } = await t.request('POST', path, { consumerGroup: cursor.group, endLease: true });
     expectCounts(t, 'set aside', `${id}@${offset} of ${cursor.name}`, { ...json, status }, { status: 200, leaseEnded, skipped: 1, redelivered });
     cursor.setAside(offset);

@@ -40,12 +40,18 @@ function someAcks(t, deliveries, withLeaseIds) {
     return deliveries.map((delivery) => ({ ...delivery, lease: withLeaseIds ? delivery.lease : null, marks: someMarks(t, delivery) }));
 }
 
-function ackItems(t, { cursor, lease, marks }) {
-    return marks.map(({ id, status, at }) => ({ transactionId: id, offset: at, partitionId: t.partitionIds.get(cursor.log), leaseId: lease?.id, status }));
+export function ackItems(t, { cursor, lease, marks }) {
+    return marks.map(({ id, status, at }) => ({
+        transactionId: id,
+        offset: at === undefined ? undefined : cursor.log.toQueue(at),
+        partitionId: t.partitionIds.get(cursor.log),
+        leaseId: lease?.id,
+        status,
+    }));
 }
 
 function ackText({ cursor, lease, marks }) {
-    return `ack ${cursor.name} ${lease ? `L${lease.grantedAt}` : 'without a lease id'} [${marks.map(({ id, status, at }) => `${id}${at === undefined ? '' : `@${at}`}:${status}`)}]`;
+    return `ack ${cursor.name} ${lease ? `L${lease.grantedAt}` : 'without a lease id'} [${marks.map(({ id, status, at }) => `${id}${at === undefined ? '' : `@${cursor.log.toQueue(at)}`}:${status}`)}]`;
 }
 
 function resultText(result) {
@@ -123,8 +129,10 @@ function sendTransaction(t, { acks = [], positions = [], requiredLeases }) {
     });
 }
 
+/* The model of a filtered group's cursor cannot stand beyond the end, because a later push decides whether that skips a match. See positionAhead(). */
 function somePosition({ random }, cursor) {
-    const offset = Math.min(Math.max(cursor.head + random.below(9) - 4, 0), cursor.log.end + 1);
+    const { log, head } = cursor;
+    const offset = Math.min(Math.max(log.toQueue(head) + random.below(9) - 4, 0), log === log.source ? log.end + 1 : log.source.end);
     return { cursor, offset: random.chance(0.1) ? null : offset };
 }
 

@@ -4,7 +4,7 @@ import { placeOf } from '../readers.mjs';
 import { until } from '../wait.mjs';
 import { pushItem } from './steps_deliver.mjs';
 import { expectLosses, fetchFrom } from './steps_operate.mjs';
-import { truncate } from './truncation.mjs';
+import { batchInQueue, truncate } from './truncation.mjs';
 import { WEIGHTS } from './walk.mjs';
 
 const bodiesOf = (log) => log.messages.slice(log.start).map(({ body }) => body);
@@ -12,10 +12,10 @@ const bodiesOf = (log) => log.messages.slice(log.start).map(({ body }) => body);
 /* Mostly near a cursor or inside a lease, where the rules differ. */
 function someOffset(t, log) {
     const cursors = t.model.cursorsOn(log);
-    const slowest = Math.min(...cursors.map(({ head }) => head));
+    const slowest = Math.min(...cursors.map((cursor) => cursor.log.toQueue(cursor.head)));
     const anywhere = log.start + t.random.below(log.end - log.start + 1);
     return t.random.pick([slowest, slowest, slowest + 1, anywhere, log.start, log.end, log.end + 1,
-        ...cursors.flatMap(({ batch }) => (batch ? [batch.from + 1, batch.end - 1, batch.end] : []))]);
+        ...cursors.filter(({ batch }) => batch).map(batchInQueue).flatMap(({ from, end }) => [from + 1, end - 1, end])]);
 }
 
 async function expectTruncation(t, log, body, expected) {

@@ -26,6 +26,14 @@ export class Tenant {
         return answer;
     }
 
+    pop(target, host) {
+        return this.request('GET', target, undefined, host);
+    }
+
+    someBody(number) {
+        return `${this.name}${number}`;
+    }
+
     /* The body of an answer that must be a success. */
     async call(method, path, body) {
         const answer = await this.request(method, path, body);

@@ -9,7 +9,7 @@ const isSettled = ({ noop, error }) => noop || error === ERROR_COMMITTED;
 
 export const committedText = (results) => (results.some(({ redelivers }) => redelivers) ? 'committed, with a redelivery' : 'committed');
 
-/* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}].
+/* acks: [{cursor, lease, marks}], one for each cursor. positions: [{cursor, offset}], with the queue's offsets.
  * Returns committedText() or the reason for the rollback. */
 export function transaction(queue, { pushes, acks, positions, increments, requiredLeases }) {
     if (pushes.some(({ log, id }) => log.isDuplicate(id))) {
@@ -36,7 +36,7 @@ export function transaction(queue, { pushes, acks, positions, increments, requir
     if (raced) throw new Unspecified('the order of concurrent pops, or the end of a pause');
     queue.push(pushes);
     for (const { cursor, offset } of positions) {
-        cursor.moveTo(offset ?? cursor.log.start);
+        cursor.moveTo(offset === null ? cursor.log.start : cursor.log.fromQueue(offset));
         if (offset === null) cursor.aside = [];
     }
     if (increments) queue.counter++;

@@ -3,15 +3,19 @@
 /* The cursors that have not finished the messages before an offset, each with its count, the furthest behind first. */
 function unfinishedOf(model, log, beforeOffset) {
     return model.cursorsOn(log)
-        .map((cursor) => ({ cursor, messages: beforeOffset - cursor.head - cursor.asideBefore(beforeOffset) }))
+        .map((cursor) => ({ cursor, end: cursor.log.fromQueue(beforeOffset) }))
+        .map(({ cursor, end }) => ({ cursor, messages: end - cursor.head - cursor.asideBefore(end) }))
         .filter(({ messages }) => messages > 0)
         .sort((a, b) => b.messages - a.messages);
 }
 
+/* A cursor's batch, in the queue's offsets. */
+export const batchInQueue = ({ log, batch }) => ({ from: log.toQueue(batch.from), end: log.toQueue(batch.end - 1) + 1 });
+
 function recordCoverage(model, log, beforeOffset) {
     const saw = (name, applies) => applies && model.saw(`truncate: ${name}`);
     const isInside = log.messages[beforeOffset - 1].segmentEnd > beforeOffset;
-    const leases = model.cursorsOn(log).filter(({ liveLease }) => liveLease).map(({ batch }) => batch);
+    const leases = model.cursorsOn(log).filter(({ liveLease }) => liveLease).map(batchInQueue);
     saw('inside a segment', isInside);
     saw('between segments', !isInside && beforeOffset < log.end);
     saw('to the end', beforeOffset === log.end);
@@ -34,7 +38,7 @@ export function truncate(model, log, { beforeOffset, force, dryRun }) {
         return { status: 409, code: 'unfinished', unfinished };
     }
     const deleted = Math.max(beforeOffset - log.start, 0);
-    const deadLettersKept = model.deadLetters.letters.filter(({ cursor, message }) => cursor.log === log && message.offset < beforeOffset).length;
+    const deadLettersKept = model.deadLetters.letters.filter(({ cursor, message }) => cursor.log.source === log && message.offset < beforeOffset).length;
     const answer = { status: 200, deleted, unfinished, deadLettersKept, logStartOffset: log.start + deleted, highWatermark: log.end };
     if (dryRun || deleted === 0) {
         model.saw(`truncate: ${dryRun ? 'dry run' : 'nothing to delete'}`);

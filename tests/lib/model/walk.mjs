@@ -56,14 +56,17 @@ class Walk {
 
     constructor(hosts, seed, variant) {
         Object.assign(this, { hosts, seed, variant, random: random(seed), hasDefaultPause: variant.hasDefaultPause });
+        const { TenantClass = Tenant, ModelClass = QueueModel } = variant;
         this.tenants = Object.entries(TENANT_HEADERS).map(([name, headers], i) => (
-            new Tenant(this, name, headers, new QueueModel(PARTITIONS, GROUPS, optionsOf(this, someOptions(this.random, 2 * seed + i))))));
-        this.stepNames = new Map(this.tenants.map((t) => [t, stepNames(variant.weights ?? (this.random.chance(SHARE_WITH_FLOW) ? { ...WEIGHTS, ...FLOW_WEIGHTS } : WEIGHTS))]));
+            new TenantClass(this, name, headers, new ModelClass(PARTITIONS, GROUPS, optionsOf(this, someOptions(this.random, 2 * seed + i))))));
+        const hasFlow = () => (!variant.weights || variant.mayHaveFlow) && this.random.chance(SHARE_WITH_FLOW);
+        this.stepNames = new Map(this.tenants.map((t) => [t, stepNames({ ...variant.weights ?? WEIGHTS, ...hasFlow() && FLOW_WEIGHTS })]));
     }
 
     async start() {
         for (const t of this.tenants) {
             await t.call('POST', '/configure', { queue: t.queue, namespace: t.namespace, options: t.model.options });
+            await this.variant.afterConfigure?.(t);
             await deliver.push(t, t.model.logs.map((log) => deliver.someMessage(t, log)));
             for (const group of GROUPS) await deliver.popQueue(t, group);
             await schedule.setTiming(t);
@@ -77,11 +80,17 @@ class Walk {
             const t = this.random.pick(this.tenants);
             await takeStep(t, this.random.pick(this.stepNames.get(t)), { ...STEPS, ...this.variant.steps });
         }
+        for (const t of this.tenants) await this.variant.beforeClockMoves?.(t);
     }
 
     async endRound(steps) {
         await this.continueTo(steps);
         for (const t of this.tenants) await schedule.endSchedules(t);
+    }
+
+    /* After a failure, nothing waits for a tick. It could deadlock with the move of the clock, and that error would hide the failure. */
+    async stopTicks() {
+        for (const t of this.tenants) await schedule.unschedule(t).catch(() => {});
     }
 
     async pass(hours) {
@@ -115,7 +124,8 @@ export const together = (walks, action) => Promise.all(walks.filter(({ failure }
 })));
 
 /* Runs the walks side by side, so that their requests share commits. Returns each walk's first failure, and the cases that occurred.
- * variant: {weights, steps, afterClockStep, steadyClock, hasDefaultPause} of walks that have steps of their own. */
+ * variant: {weights, mayHaveFlow, steps, afterConfigure, beforeClockMoves, afterClockStep, steadyClock, hasDefaultPause,
+ * TenantClass, ModelClass} of walks that have steps of their own. */
 export async function runWalks(hosts, seeds, steps, variant = {}) {
     const walks = seeds.map((seed) => new Walk(hosts, seed, variant));
     await together(walks, (walk) => walk.start());
@@ -130,6 +140,7 @@ export async function runWalks(hosts, seeds, steps, variant = {}) {
             if (round % ROUNDS_BETWEEN_KILLS === ROUNDS_BETWEEN_KILLS - 1) await Promise.all(hosts.map(killAndReplace));
         }
         await together(walks, (walk) => walk.endRound(done));
+        await Promise.all(walks.filter(({ failure }) => failure).map((walk) => walk.stopTicks()));
         const hours = HOURS_AFTER_ROUND[round % HOURS_AFTER_ROUND.length];
         await passHours(hosts[0].instance, hours, round < ROUNDS_WITH_CLOCK_STEP);
         await together(walks, (walk) => walk.pass(hours));

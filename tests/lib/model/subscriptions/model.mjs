@@ -1,15 +1,18 @@
 // The model of where groups start: by a first pop, by labels, and after a seek. Every pop takes and completes all that it can.
 import { QUEUE_MODE } from '../../queen.mjs';
+import { isMatch } from '../filtered/matches.mjs';
 
 /** One group in one queue. */
 class Member {
     cursors = new Map(); // the next offset, by partition; a seek of one partition leaves the others without
     soughtAt = null; // the event of the seek that has made it, until its first pop
     joined = null; // how labels have brought it, until its first pop
+    hasPopped = false;
+    isFiltered = false; // its first pop has named a condition
 }
 
 class ModelQueue {
-    logs = new Map(); // by partition: [{id, at}]
+    logs = new Map(); // by partition: [{id, body, at}]
     members = new Map(); // by group
 
     constructor(name, isLabelled) {
@@ -31,7 +34,8 @@ class ModelQueue {
     }
 
     pending(group) {
-        return [...this.members.get(group).cursors].flatMap(([partition, next]) => this.logs.get(partition).slice(next));
+        const { cursors, isFiltered } = this.members.get(group);
+        return [...cursors].flatMap(([partition, next]) => this.logs.get(partition).slice(next)).filter((message) => !isFiltered || isMatch(message));
     }
 }
 
@@ -68,7 +72,7 @@ export class SubscriptionModel {
             queue.logs.set(partition, []);
             for (const { cursors } of queue.members.values()) cursors.set(partition, 0);
         }
-        queue.logs.get(partition).push({ id, at: ++this.events });
+        queue.logs.get(partition).push({ id, body: id, at: ++this.events });
         if (isNew) this.join(queue, 'a push');
     }
 
@@ -76,6 +80,15 @@ export class SubscriptionModel {
         const known = this.queues.get(name), queue = this.queueOf(name), changes = known?.isLabelled !== isLabelled;
         queue.isLabelled = isLabelled;
         if (changes) this.join(queue, known ? 'a new label' : 'configure');
+    }
+
+    /** Gives the group a condition, unless it has read without one. Returns whether it has one now. */
+    filter(queue, group) {
+        const member = queue.memberOf(group);
+        if (member.hasPopped) return member.isFiltered;
+        this.seen.push(`filtered: first pop ${member.soughtAt ? 'after a seek' : member.joined ? 'after labels' : 'of an unknown group'}`);
+        member.isFiltered = true;
+        return true;
     }
 
     /** Returns the ids that the pop delivers from one queue. */
@@ -86,19 +99,22 @@ export class SubscriptionModel {
         if (ids.length > 0 && mode === 'new' && joined) this.seen.push(`first pop with new: after ${joined}`);
         if (ids.length > 0 && soughtAt) this.seen.push(`first pop with ${mode}: after a seek`);
         for (const [partition, log] of queue.logs) member.cursors.set(partition, log.length);
-        Object.assign(member, { soughtAt: null, joined: null });
+        Object.assign(member, { soughtAt: null, joined: null, hasPopped: true });
         return ids;
     }
 
     popByLabels(group, mode) {
         if (group !== QUEUE_MODE && !this.labelStarts.has(group)) this.labelStarts.set(group, this.startOf(mode));
-        return [...this.queues.values()].filter(({ isLabelled }) => isLabelled).flatMap((queue) => this.pop(queue, group, mode));
+        const labelled = [...this.queues.values()].filter(({ isLabelled }) => isLabelled);
+        if (labelled.some((queue) => queue.members.get(group)?.isFiltered && queue.pending(group).length > 0)) this.seen.push('filtered: pop by labels');
+        return labelled.flatMap((queue) => this.pop(queue, group, mode));
     }
 
     /** Returns whether the seek has created the group. */
     seek(queue, group, partitions, toEnd) {
         const isNew = !queue.members.has(group), member = queue.memberOf(group);
         if (isNew) member.soughtAt = ++this.events;
+        if (member.isFiltered) this.seen.push(`filtered: seek to the ${toEnd ? 'end' : 'start'}`);
         for (const partition of partitions) member.cursors.set(partition, toEnd ? queue.logs.get(partition).length : 0);
         return isNew;
     }

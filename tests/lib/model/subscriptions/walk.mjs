@@ -1,11 +1,13 @@
 // Seeded random walks on two hosts, in which groups, queues and labels come and go.
 import { query } from '../../queen.mjs';
 import { random } from '../../random.mjs';
+import { CONDITION, MISS_PREFIX } from '../filtered/matches.mjs';
 import { GROUPS, Tenant } from '../tenant.mjs';
 import { stepNames, TENANT_HEADERS } from '../walk.mjs';
 import { SubscriptionModel } from './model.mjs';
 
 export const SUBSCRIPTION_WEIGHTS = { push: 12, label: 8, popByLabels: 5, popByName: 2, seek: 4, inspect: 4, removeGroup: 2, deleteGroup: 1, deleteQueue: 3 };
+const FILTERED_WEIGHTS = { ...SUBSCRIPTION_WEIGHTS, popByName: 8, seek: 6 };
 const EVERYTHING = { batch: 1000, partitions: 64, autoAck: true };
 
 const someName = (t) => t.random.pick([`${t.namespace}.a`, `${t.namespace}.b`, `${t.namespace}-other.c`]);
@@ -20,12 +22,13 @@ function someConsumer(t) {
 async function expectPop(t, path, selector, { group, asked }, expected) {
     const answer = await t.request('GET', path + query({ ...selector, consumerGroup: group, subscriptionMode: asked, ...EVERYTHING }));
     const ids = answer.status === 200 ? answer.json.messages.map(({ transactionId }) => transactionId) : [];
-    t.expect(`${path} by ${group} with ${asked}`, [answer.status < 300, ids.sort()], [true, expected.sort()]);
+    t.expect(`${path} by ${group} with ${asked}${selector.where ? ' and where' : ''}`, [answer.status < 300, ids.sort()], [true, expected.sort()]);
 }
 
 const STEPS = {
     async push(t) {
-        const queue = someName(t), partition = t.random.pick(['p0', 'p1', 'p2']), id = `m${++t.lastBody}`;
+        const prefix = t.walk.isFiltered && t.random.chance(0.4) ? MISS_PREFIX : '';
+        const queue = someName(t), partition = t.random.pick(['p0', 'p1', 'p2']), id = `${prefix}m${++t.lastBody}`;
         t.model.push(queue, partition, id);
         t.note(`push ${queue}/${partition} ${id}`);
         await t.call('POST', '/push', { items: [{ queue, partition, transactionId: id, payload: id }] });
@@ -45,7 +48,9 @@ const STEPS = {
 
     async popByName(t) {
         const queue = someQueue(t), consumer = someConsumer(t);
-        if (queue) await expectPop(t, `/pop/queue/${queue.name}`, {}, consumer, t.model.pop(queue, consumer.group, consumer.mode));
+        if (!queue) return;
+        const hasCondition = t.walk.isFiltered && consumer.group !== GROUPS[0] && t.model.filter(queue, consumer.group);
+        await expectPop(t, `/pop/queue/${queue.name}`, { where: hasCondition ? CONDITION : undefined }, consumer, t.model.pop(queue, consumer.group, consumer.mode));
     },
 
     async seek(t) {
@@ -63,6 +68,9 @@ const STEPS = {
         const queue = someQueue(t);
         if (!queue || queue.logs.size === 0) return;
         const isExact = (group) => queue.members.get(group)?.cursors.size === queue.logs.size;
+        for (const [group, { isFiltered }] of queue.members) {
+            if (isFiltered) await t.call('GET', `/resources/queues/${queue.name}/depth${query({ group })}`); // waits until all is judged
+        }
         const listed = await t.call('GET', `/consumer-groups${query({ queue: queue.name })}`);
         t.expect(`lags in ${queue.name}`, listed.map(({ name, totalLag }) => `${name} ${isExact(name) ? totalLag : '?'}`).sort(),
             [...queue.members.keys()].map((group) => `${group} ${isExact(group) ? queue.pending(group).length : '?'}`).sort());
@@ -95,9 +103,11 @@ const STEPS = {
 /**
  * Walks each tenant under the same names, and returns the cases that occurred. A group's deletion reaches all queues of
  * its tenant, so walks on the same hosts must run one after the other.
+ * isFiltered: a named group whose first pop is by name has a condition, and some messages do not meet it.
  */
-export async function runSubscriptionWalk(hosts, seed, count) {
-    const walk = { hosts, seed, random: random(seed), steps: 0, hours: 0, host: 0 }, names = stepNames(SUBSCRIPTION_WEIGHTS);
+export async function runSubscriptionWalk(hosts, seed, count, isFiltered) {
+    const walk = { hosts, seed, isFiltered, random: random(seed), steps: 0, hours: 0, host: 0 };
+    const names = stepNames(isFiltered ? FILTERED_WEIGHTS : SUBSCRIPTION_WEIGHTS);
     const tenants = Object.entries(TENANT_HEADERS).map(([name, headers]) => new Tenant(walk, name, headers, new SubscriptionModel(`model${seed}`)));
     while (walk.steps++ < count) {
         const t = walk.random.pick(tenants), name = walk.random.pick(names);
