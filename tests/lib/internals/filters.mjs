@@ -18,11 +18,12 @@ export const bytesWithCopies = async (instance, queue) => Number(await instance.
 export const copiesContain = async (instance, queue, text) =>
     await instance.psql(`select exists (select from ${segmentsOf(queue)} and position(convert_to(${literal(text)}, 'UTF8') in blob) > 0)`) === 't';
 
-/** One step of retention in each partition of the queue, as if all its messages were old enough. rule: 'age' or 'completed'. */
+/** One step of retention in each partition of the queue, in the keeper's order, as if all its messages were old enough. rule: 'age' or 'completed'. */
 export const cutMessages = (instance, queue, rule) => instance.psql(`
-    select from queen.queues, queen.log_catalog catalog, queen.age_limits_turn_v1(true),
-        queen.log_retention_cut_v1(catalog.id, ${rule === 'age' ? "'infinity', null" : "null, 'infinity'"}, 1000)
-    where queues.name = ${literal(queue)} and catalog.queue_id = queues.id`);
+    select from queen.age_limits_turn_v1(true),
+        (select catalog.id from queen.queues, queen.log_catalog catalog
+         where queues.name = ${literal(queue)} and catalog.queue_id = queues.id order by catalog.id offset 0) as catalog,
+        queen.log_retention_cut_v1(catalog.id, ${rule === 'age' ? "'infinity', null" : "null, 'infinity'"}, 1000)`);
 
 /** The database's part of a scrape, with the backlog as it is now. */
 export const freshMetrics = (instance) => instance.psql(`
