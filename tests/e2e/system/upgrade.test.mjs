@@ -5,7 +5,7 @@ import { checkout, Instance, run } from '../../lib/instance.mjs';
 import { Queen, until } from '../../lib/queen.mjs';
 import { queenctl } from '../../lib/queenctl.mjs';
 import { importRelease, RELEASES, skipUnlessBuilt } from '../../lib/release.mjs';
-import { get, IDS, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, useClient, WAIT } from './upgrade_data/client.mjs';
+import { get, IDS, post, queen, SECOND_RELEASE_SETTINGS, SETTINGS, useClient } from './upgrade_data/client.mjs';
 import { DATA_BY_RELEASE, WRITTEN_FIRST } from './upgrade_data/index.mjs';
 import { NINTH_RELEASE_UNDRAINED, SECOND_RELEASE_UNDRAINED, TENTH_RELEASE_UNDRAINED, UNDRAINED } from './upgrade_data/undrained.mjs';
 
