@@ -57,7 +57,7 @@ const BEYOND_SCHEMA = [
     // A field that cannot apply beside another
     'does not apply to this', 'cannot be combined', 'needs the stat', 'batchRetries needs', 'timeout needs wait', 'applies only to',
     'txn differs', 'not both', 'applies to all acks', 'is not read; send group', 'previousTs needs an offset', 'that (its )?partitionId names',
-    'give either cancelledId', 'where needs', 'expect (needs an options object|has the unknown option)', 'queue would narrow', 'shard.index must be',
+    'give either cancelledId', 'where needs', 'need where', 'expect (needs an options object|has the unknown option)', 'queue would narrow', 'shard.index must be',
     // A queue file shares the schemas of configure and of a schedule, but refuses what those only warn about
     'options: [A-Za-z]+ must be from', 'does not belong in a file', 'correct or remove it', '": cron: ', '": timezone: ',
     // A cursor of an earlier answer
