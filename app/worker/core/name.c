@@ -25,7 +25,7 @@ int name_check(const char *field, struct slice name, struct err *err)
 }
 
 static const char reader[] = "__QUEEN_READER__:";              /* as in reader_group_v1 */
-static const char filter[] = "__QUEEN_READER__:5f1c9e07b3d2:"; /* as in filter_place_v1 */
+static const char filter[] = "__QUEEN_READER__:5f1c9e07b3d2:"; /* filter_place_prefix_v1 */
 
 bool name_is_reader_group(struct slice group)
 {

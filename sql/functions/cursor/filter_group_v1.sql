@@ -5,7 +5,7 @@ language sql immutable
 as $$
     select case
         when queen.group_is_filter_place_v1(p_group)
-            then substr(p_group, length(queen.filter_place_v1('')) + 1)
+            then substr(p_group, length(queen.filter_place_prefix_v1()) + 1)
         else p_group
     end;
 $$;

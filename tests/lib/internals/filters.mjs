@@ -1,5 +1,6 @@
 // The hidden queues of filtered groups.
 import { partitionsOf } from './partitions.mjs';
+import { patchFunction } from './patches.mjs';
 import { literal } from './sql.mjs';
 
 const hiddenOf = (queue) => `(select id from queen.queues where filter_of is not null and queen.name_plain_v1(name) = ${literal(queue)})`;
@@ -58,12 +59,7 @@ export async function restPartitions(instance, queue) {
 }
 
 /** Keeps the workers from learning of filtered groups. Resolves to a function that ends this. */
-export async function forgetFilteredGroups(instance) {
-    const original = await instance.psql("select pg_get_functiondef('queen.queues_filtered_v1'::regproc)");
-    await instance.psql(`create or replace function queen.queues_filtered_v1(p_digest bigint) returns table (digest bigint, name text)
-        language sql stable as 'select 0::bigint, null::text where false'`);
-    return () => instance.psql(original);
-}
+export const forgetFilteredGroups = (instance) => patchFunction(instance, 'queues_filtered_v1', /where d\.digest <> p_digest/, () => 'where false');
 
 /** What a keeper's commit and a filtered group's ack hold while they run. */
 export const lockFilterSql = {
