@@ -1,5 +1,6 @@
 // Rules that reading the source can check.
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
@@ -37,6 +38,10 @@ it('an SQL test is in a folder that sql/functions has, unless it is about the wh
 
 it('the name of an SQL test does not start with a number', () => {
     assert.deepEqual(filesIn('tests/sql', '.sql').filter((file) => /^\d/.test(path.basename(file))), []);
+});
+
+it('queen.env is as it was released, because dpkg asks about any change and so stops an unattended upgrade', () => {
+    assert.equal(hash('sha1', read('deploy/queen.env')), 'e74ac683f9f2bf217d4394d3a72114bf06af356f');
 });
 
 it('a sleep gives its reason', () => {

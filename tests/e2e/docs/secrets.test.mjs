@@ -8,8 +8,10 @@ import { unique, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
 
 const c = useQueen();
+// A release cannot change queen.env. Its one password is in a comment, for a database that the user has made.
+const EXEMPT = ['docs/changelog.md', 'deploy/queen.env'];
 const files = fs.globSync(['README.md', 'docs/**/*.md', 'deploy/**/*'], { cwd: checkout })
-    .filter((file) => file !== 'docs/changelog.md' && fs.statSync(`${checkout}/${file}`).isFile());
+    .filter((file) => !EXEMPT.includes(file) && fs.statSync(`${checkout}/${file}`).isFile());
 
 /** A value that a shell or Compose computes is not printed, and nor is one that ends in "...". */
 const PRINTED = [
