@@ -1216,7 +1216,7 @@ paths:
         ## Reading queues
 
         With `from`, the queue also receives copies of other queues' messages. A call that sends `from` and chooses no retention keeps the queue's own,
-        or gives a new reader that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `where`, `partitionBy` and `start` get 400.
+        or gives a new queue that of its first source. `"retentionEnabled":false` chooses none. Without `from`, `where`, `partitionBy` and `start` get 400.
         The call also warns if `start` cannot apply to a source that is listed already.
 
         | Status and `code` | Cause |
@@ -1344,7 +1344,7 @@ paths:
         Pauses and other queues stay. An unknown field or a number outside its range gets 400, and a change of a protected queue's options 409. See recipes/queue-file.md.
 
         Sources and their readers may stand in any order. A fault in a route has the code that configureQueue gives it, and `where`, `partitionBy` or `start` without `from` gets 400.
-        A reader that lists no retention keeps its own, and a new reader without any takes that of its first source.
+        A reader that lists no retention keeps its own, and a new queue takes that of its first source.
       tags: [Queues]
       x-access: read-write
       parameters:

@@ -6,6 +6,7 @@
 --             p_admin  the caller may override the protection of a queue, and delete messages
 --             p_literal  every option is meant, so configure_meant_v1 does not apply
 --             p_checked  as of reader_options_meant_v1
+--             p_created  the caller has just created the queue
 -- Returns:    answer     of POST /api/v1/configure
 --             warnings   a JSON array of texts; those about protection and weakening come first
 --             changed    the names of the options that have a new value
@@ -38,7 +39,8 @@ create or replace function queen.configure_v2(
     out warnings jsonb,
     out changed text[],
     out weakened text[],
-    p_checked boolean default false
+    p_checked boolean default false,
+    p_created boolean default false
 )
 language plpgsql
 as $$
@@ -64,6 +66,7 @@ declare
     v_dormant boolean;
     v_id uuid;
     v_is_new boolean;
+    v_counts_as_new boolean;
     v_refusal text;
 begin
     -- 1. Refuse an unknown mode, and wait for other changes of reading queues.
@@ -83,7 +86,8 @@ begin
         on conflict (name)
         do nothing;
         v_is_new := found;
-        if v_is_new or queen.schedule_queue_adopt_v1(p_queue) then
+        v_counts_as_new := v_is_new or queen.schedule_queue_adopt_v1(p_queue);
+        if v_counts_as_new then
             v_mode := 'replace';
             v_profile := to_jsonb(queen.host_default_v1('profile'));
         elsif v_mode = 'create' then
@@ -120,7 +124,8 @@ begin
     v_defaults := queen.profile_defaults_v1(v_profile #>> '{}', v_spreads, v_later);
     v_options := queen.reader_options_meant_v1(
         v_old_row, v_options, p_checked, v_defaults,
-        case when not p_literal then queen.configure_client_defaults_v1(v_sent) end);
+        case when not p_literal then queen.configure_client_defaults_v1(v_sent) end,
+        p_is_new => v_counts_as_new or p_created);
     -- A profile must not start to delete unconsumed messages, by a period or size limit that has
     -- had no effect so far.
     v_dormant :=
@@ -239,10 +244,6 @@ begin
                 from jsonb_each(v_sent) as sent
                 where not v_options ? sent.key and sent.value <> answer -> 'options' -> sent.key
             ));
-    warnings := warnings
-        || queen.reader_warnings_v1(
-            v_old_row, v_new_row,
-            p_inherits => v_options ? 'retentionEnabled' and not v_sent ? 'retentionEnabled');
     if changed <> '{}' or not p_literal then -- a file that changes nothing gets no warnings
         warnings := warnings || queen.reader_start_warnings_v1(v_old_row, v_new_row, v_sent);
     end if;

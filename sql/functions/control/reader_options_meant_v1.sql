@@ -5,15 +5,21 @@
 --                 (app/worker/control/reader_options.h). Any other may only repeat or remove them.
 --             p_defaults  of the queue's profile
 --             p_unasked  the values that the caller's library sends by itself; NULL with p_literal
+--             p_is_new   this call creates the queue
 -- Algorithm:  a queue without sources stores none of the four options.
---             A call that sends `from` and chooses no retention gets the queue's own, or else
---             that of the first source of a new reader. So its repeat changes nothing, although
+--             A call that sends `from` and chooses no retention gets the queue's own, or for
+--             a new queue that of its first source. So its repeat changes nothing, although
 --             create() of the clients sends 0 for two of the periods.
 -- Raises:     SQLSTATE 22023; 22R05 for a condition without a source
 -- Tables:     queues (read)
 -- Locks:      none
 create or replace function queen.reader_options_meant_v1(
-    p_old queen.queues, p_options jsonb, p_checked boolean, p_defaults jsonb, p_unasked jsonb
+    p_old queen.queues,
+    p_options jsonb,
+    p_checked boolean,
+    p_defaults jsonb,
+    p_unasked jsonb,
+    p_is_new boolean
 )
 returns jsonb
 language plpgsql stable
@@ -66,7 +72,7 @@ begin
     then
         return p_options;
     end if;
-    if p_old.reads_from is null and not queen.queue_has_retention_v1(p_old) then
+    if p_is_new then
         v_reader.reads_from := p_options -> 'from';
         select source.*
         into v_giver

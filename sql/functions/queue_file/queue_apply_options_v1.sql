@@ -43,7 +43,8 @@ begin
         jsonb_build_object('mode', 'replace', 'override', true, 'options', v_resets || p_options),
         p_admin or v_old.protected is true, -- without p_override, a change is refused below
         p_literal => true,
-        p_checked => true);
+        p_checked => true,
+        p_created => p_is_new);
     if v_old.protected and not p_override and v_result.changed <> '{}' then
         raise exception 'queue "%" is protected, and the file differs in %; '
             'an admin can apply it with override',

@@ -3,7 +3,7 @@
 --
 -- Parameters: p_options  from queue_file_options_v1
 -- Returns:    a text if the queue stops being a job queue or loses an object, its sources or its
---             conditions, and one for each period or size limit that starts to delete messages.
+--             conditions, and one for each period that starts to delete messages.
 --             configure_weakened_v1 reports one that was in effect already.
 -- Tables:     none
 -- Locks:      none
@@ -43,22 +43,6 @@ as $$
     where p_old.reads_where is not null
       and p_new.reads_where is null
       and p_new.reads_from is not null
-    union all
-    select format(
-        'the file omits retentionEnabled, so the maxWaitTimeSeconds of the first source starts '
-        'deleting messages after %s s; to keep them, list "retentionEnabled": false',
-        p_new.max_wait_time_seconds)
-    where p_old.max_wait_time_seconds = 0
-      and p_new.max_wait_time_seconds > 0
-      and not p_options ? 'maxWaitTimeSeconds'
-    union all
-    select format(
-        'the file omits retentionEnabled, so retentionBytes starts deleting messages, consumed or '
-        'not, beyond %s bytes; to keep them, list "retentionEnabled": false',
-        p_new.retention_bytes)
-    where queen.queue_byte_limit_v1(p_old) = 0
-      and queen.queue_byte_limit_v1(p_new) > 0
-      and not p_options ?| '{retentionEnabled,retentionBytes}'
     union all
     select format(
         'the file omits %s, so %s starts deleting %s after %s s; to keep them, list "%s": %s',

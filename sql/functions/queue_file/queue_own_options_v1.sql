@@ -2,7 +2,7 @@
 --
 -- Returns:    an object of those that differ from the defaults of its profile, in the order of the
 --             form. A pause is left out. A reader that lacks retention has retentionEnabled false,
---             or it would take its source's retention.
+--             or a new queue from that file would take its source's retention.
 -- Tables:     none
 -- Locks:      none
 create or replace function queen.queue_own_options_v1(p_queue queen.queues)

@@ -188,12 +188,12 @@ exception
     when sqlstate 'QS004' then
         -- The rows so far outlast the rollback.
         return query
-        select distinct on (entry -> 'queue') (v_new_rows[place]).name, text 'deletes' as kind,
+        select (v_new_rows[place]).name, text 'deletes' as kind,
                entry::text as subject, null::text as old_value, null::text as new_value,
                null::queen.schedules as schedule
         from generate_subscripts(v_new_rows, 1) as place,
              queen.configure_deletes_v1(v_old_rows[place], v_new_rows[place]) as entry
-        order by entry -> 'queue', entry -> 'messages' desc;
+        order by entry -> 'queue';
     when data_exception then
         if v_configuring is null then
             raise;

@@ -3,7 +3,8 @@
 -- Parameters: those of log_retention_cut_v1
 -- Returns:    the last offset; NULL = nothing may go
 -- Algorithm:  created_at never goes back within a partition and cursors are prefixes, so what may go is a
---             prefix: one range. A partition without groups has consumed nothing, and a message with an open row is not consumed.
+--             prefix: one range. A partition has consumed nothing without a group of group_completes_v1,
+--             and a message with an open row is not consumed.
 --             No rule deletes a segment that retentionKeepLast spares.
 -- Tables:     queues, log_segments, log_partitions, log_jobs, those of log_cursors_v1 (read)
 -- Locks:      none
@@ -27,7 +28,8 @@ begin
                                                                    order by s.base_offset limit p_max_segments) as t)
                    order by j."offset" limit 1) end)), -1)
         into v_consumed
-        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c;
+        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
+        having bool_or(queen.group_completes_v1(c.consumer_group));
         if v_consumed >= 0 then
             v_consumed := least(v_consumed, queen.filter_consumed_v1(p_partition_id, p_completed_before, p_max_segments));
         end if;

@@ -63,7 +63,11 @@ begin
                 when named.kind = 'completed_retention'
                     then (
                         select least(
-                            coalesce(min(reader.committed), -1),
+                            case
+                                when bool_or(queen.group_completes_v1(reader.consumer_group))
+                                    then min(reader.committed)
+                                else -1
+                            end,
                             case
                                 when plain_queues.has_copies
                                     then queen.filter_passed_v1(named.id, p_group => null)

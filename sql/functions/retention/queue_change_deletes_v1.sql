@@ -5,7 +5,7 @@
 -- Returns:    is_exact  false if the queue is too large to tell, so the number may be any
 -- Algorithm:  it reads up to c_most_partitions partitions, and none unless a limit gets stricter.
 -- Tables:     log_partitions, log_segments, those of queue_change_cutoff_v1, log_filled_v1,
---             filter_passed_v1, present_cursors_v1 and groups_unfinished_v1 (read)
+--             filter_passed_v1, log_cursors_v1 and groups_unfinished_v1 (read)
 -- Locks:      none
 create or replace function queen.queue_change_deletes_v1(
     p_old queen.queues, p_new queen.queues, out messages bigint, out is_exact boolean
@@ -56,6 +56,11 @@ begin
             queen.log_offset_at_v1(part.id, v_completed), kept.base_offset - 1,
             queen.filter_passed_v1(part.id, p_group => null)) as due (upto)
         where v_completed is not null
+          and exists (
+              select
+              from queen.log_cursors_v1(row(part.*)) as member
+              where queen.group_completes_v1(member.consumer_group)
+          )
     ) as by_completion on true;
 end
 $$;

@@ -101,16 +101,12 @@ describe('configure', { concurrency: 4 }, () => {
         assertDone(await configure(queue, { maxWaitTimeSeconds: HOUR, retentionEnabled: true, retentionBytes: 1500 }));
     });
 
-    it('guards the retention that a reader takes from its source', async () => {
-        const source = unique();
-        assertDone(await configure(source, { maxWaitTimeSeconds: HOUR }));
-        assertRefused(await configure(await oldQueue(), { from: source }), 'maxWaitTimeSeconds', 3);
-    });
-
-    it('guards a source whose messages would count as consumed once its first group skips them', async () => {
-        const source = await oldQueue({ retentionEnabled: true, completedRetentionSeconds: HOUR });
-        assertRefused(await configure(unique(), { from: source }), 'from', 3);
-        assertDone(await configure(unique(), { from: source, start: 'all' }));
+    it('needs no admin for from, which deletes nothing in the reader or its source', async () => {
+        const source = await oldQueue({ retentionEnabled: true, completedRetentionSeconds: HOUR, maxWaitTimeSeconds: DAY });
+        const reader = await oldQueue();
+        await ageMessages(c.instance, reader, '2 days');
+        const preview = await post('service', 'configure', { queue: reader, options: { from: source }, dryRun: true });
+        assert.deepEqual([preview.status, preview.json.deletes], [200, undefined]);
     });
 });
 

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { cutMessages, cutTogether } from '../../lib/internals/filters.mjs';
+import { ageMessages } from '../../lib/internals/segments.mjs';
 import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 import { copies, groupsOf, newQueue, placeOf, pushEvents } from '../../lib/readers.mjs';
 
@@ -133,21 +135,36 @@ describe('the options of a reading queue', () => {
             assert.deepEqual(retention(await c.queen.configure(unique(), { from: [second, first] })), NONE);
         });
 
-        it('a reader that holds messages is warned', async () => {
-            const [from, reader] = [await queue(RETENTION), await queue()];
-            assert.equal((await send(await queue(), { from })).headers['queen-warning'], undefined);
-            await pushEvents(c.queen, reader, [['own']]);
-            const answer = await send(reader, { from, profile: 'none' });
-            assert.deepEqual(retention(answer.json), RETENTION);
-            assert.match(answer.headers['queen-warning'], /has taken the retention of its first source/);
+        it('a queue that exists takes none', async () => {
+            const from = await queue({ ...RETENTION, retentionBytes: 5000 }), pushed = unique();
+            await pushEvents(c.queen, pushed, [['own']]);
+            for (const [reader, mode, options] of [[pushed, 'merge', {}], [await queue(), 'replace', {}], [await queue(), 'merge', CLIENT_DEFAULTS]]) {
+                const { json } = await c.queen.post('/api/v1/configure', { queue: reader, mode, options: { ...options, from } });
+                assert.deepEqual([retention(json), json.options.retentionBytes], [NONE, undefined]);
+            }
         });
 
-        it('so is the first group of a source that deletes what is consumed', async () => {
-            const from = await queue(RETENTION), reader = unique();
-            await pushEvents(c.queen, from, [['old']]);
-            assert.match((await send(reader, { from })).headers['queen-warning'], /only group of .*completedRetentionSeconds/);
-            for (const name of [reader, unique()]) assert.equal((await send(name, { from })).headers['queen-warning'], undefined);
-        });
+        for (const [step, cut] of [['one partition', (name) => cutMessages(c.instance, name, 'completed')], ['many', (name) => cutTogether(c.instance, name, 'completed_retention')]]) {
+            it(`a reader only holds back what completedRetentionSeconds deletes, in a step for ${step}`, async () => {
+                const from = await queue(), push = (id) => c.queen.push(from, [id], 'P');
+                const left = async () => {
+                    await cut(from);
+                    return (await c.queen.get(`/api/v1/resources/queues/${from}`)).json.totals.total;
+                };
+                await push('skipped');
+                const reader = await queue({ from });
+                await push('copied');
+                await copies(c.queen, reader, from);
+                await ageMessages(c.instance, from, '1 hour');
+                const preview = await c.queen.post('/api/v1/configure', { queue: from, dryRun: true, options: { retentionEnabled: true, completedRetentionSeconds: 60 } });
+                assert.deepEqual([await left(), preview.json.deletes], [2, undefined]);
+
+                await c.queen.post(`/api/v1/consumer-groups/${encodeURIComponent(placeOf(reader))}/queues/${from}/pause`, {});
+                await push('held');
+                await c.queen.take(from, ['skipped', 'copied', 'held'], { consumerGroup: 'g', subscriptionMode: 'all', autoAck: true });
+                assert.equal(await left(), 1);
+            });
+        }
 
         it('a period that the caller itself turns off stays off', async () => {
             const from = await queue(RETENTION);

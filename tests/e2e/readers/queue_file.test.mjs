@@ -107,12 +107,12 @@ describe('a queue file with reading queues', { concurrency: 4 }, () => {
         assert.equal((await stored(reader)).retentionSeconds, 0);
     });
 
-    it('warns when a queue that exists inherits a period', async () => {
-        for (const retention of [WEEK, { maxWaitTimeSeconds: 900 }]) {
+    it('gives a queue that exists none of the retention of its source', async () => {
+        for (const retention of [WEEK, { maxWaitTimeSeconds: 900 }, { retentionEnabled: true, retentionBytes: 5000, retentionKeepLast: 1 }]) {
             const { names: [source, reader], apply } = scene();
             await apply({ [source]: retention, [reader]: {} });
-            const { warnings } = await apply({ [reader]: { from: source } }, '?dryRun=true');
-            assert.match(warnings.map(({ text }) => text).join(), /starts deleting.*"retentionEnabled": false/);
+            const { changes, warnings } = await apply({ [reader]: { from: source } });
+            assert.deepEqual([changes.map(({ name }) => name), warnings], [['from'], []]);
         }
     });
 

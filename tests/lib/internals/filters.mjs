@@ -33,9 +33,9 @@ export const freshMetrics = (instance) => instance.psql(`
     select queen.metrics_prometheus_v1()`);
 
 /** The step of retention that cuts many partitions at once, as if all the queue's messages were old enough. */
-export const cutTogether = (instance, queue) => instance.psql(`
+export const cutTogether = (instance, queue, kind = 'retention') => instance.psql(`
     select from queen.queues, queen.log_catalog catalog, queen.age_limits_turn_v1(true),
-        queen.log_retention_plain_v1(array[catalog.id], '{infinity}', null, '{retention}')
+        queen.log_retention_plain_v1(array[catalog.id], '{infinity}', null, '{${kind}}')
     where queues.name = ${literal(queue)} and catalog.queue_id = queues.id`);
 
 /** Stops or resumes the copying for the queue's filtered groups. */
