@@ -199,29 +199,27 @@ describe('an answer', () => {
         await assert.rejects(readEncoded('gzip', 'not gzip'), /TypeError: terminated/);
     });
 
-    it('redirects by the rules of fetch, and keeps the token within the origin', async (t) => {
+    it('is an error that names the new address, if it is a redirect', async (t) => {
         const stub = await startStub(t);
-        for (const [status, sent, arrived] of [
-            [302, 'POST', 'GET'],
-            [302, 'PUT', 'PUT'],
-            [303, 'PUT', 'GET'],
-            [308, 'POST', 'POST'],
-        ]) {
-            stub.onRequest = ({ url, response, answer }) => {
-                if (url === '/moved') answer();
-                else response.writeHead(status, { Location: '/moved' }).end();
-            };
-            await new Broker(stub.url, 'secret').request(sent, 'timers', {});
-            const { method, headers } = stub.requests.at(-1);
-            assert.deepEqual([method, headers.authorization], [arrived, 'Bearer secret']);
+        const moved = `${stub.url.replace('//', '//ada:secret@')}/new/api/v1/timers?key=secret`;
+        for (const send of [undefined, fetch]) {
+            for (const status of [300, 301, 302, 303, 307, 308]) {
+                for (const [method, Location, address] of [
+                    ['POST', moved, `${stub.url}/new`],
+                    ['GET', '/login?next=secret', `${stub.url}/login`],
+                ]) {
+                    stub.requests = [];
+                    stub.onRequest = ({ response }) =>
+                        response.writeHead(status, { Location }).end();
+                    const reason = `a redirect to ${address} is not followed; check the broker's URL`;
+                    await assert.rejects(new Broker(stub.url, '', send).request(method, 'timers'), {
+                        status,
+                        message: `Queen answered ${status}: ${reason}`,
+                    });
+                    assert.equal(stub.requests.length, 1);
+                }
+            }
         }
-    });
-
-    it('is an error after 20 redirects', async (t) => {
-        const stub = await startStub(t);
-        stub.onRequest = ({ response }) => response.writeHead(307, { Location: '/again' }).end();
-        await assert.rejects(read(stub.url), { status: 307 });
-        assert.equal(stub.requests.length, 21);
     });
 
     it('loses the token if it is an error, unless the token could be a word', async (t) => {

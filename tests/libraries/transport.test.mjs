@@ -93,13 +93,11 @@ describe("the Node package's transport", () => {
         assert.deepEqual([proxy.methods[0], relay.pushes.length], ['CONNECT', 1]);
     });
 
-    it('reads a compressed answer, and follows a redirect to another origin without the token', async (t) => {
-        const { relay, add, count } = await setUp(t), other = await startRelay(t, context.instance.url);
+    it('reads a compressed answer', async (t) => {
+        const { relay, add, count } = await setUp(t);
         relay.onPush = async ({ response, forward }) => response.writeHead(201, { 'Content-Encoding': 'gzip' }).end(gzipSync((await forward()).content));
         await add();
-        relay.onPush = ({ response }) => response.writeHead(307, { Location: `${other.url}/api/v1/push` }).end();
-        await add();
-        assert.deepEqual([await count(), other.pushes[0].headers.authorization], [2, undefined]);
+        assert.equal(await count(), 1);
     });
 
     it('refuses a URL that it cannot use, and does not quote it', async (t) => {

@@ -245,8 +245,27 @@ static int client_exit_code(const struct client *client)
                                                                             : CTL_FAILED;
 }
 
+/* libcurl completes a relative redirect with the request's password and query. */
+static bool client_refuse_redirect(struct client *client, const char *location)
+{
+    const char *route = strstr(location, "/api/v1/");
+    size_t length = strcspn(location, "?#");
+    if (route != NULL && (size_t)(route - location) < length)
+        length = (size_t)(route - location);
+    struct buf shown = {0};
+    url_put_shown(&shown, (struct slice){location, length});
+    (void)err_set(&client->error, "a redirect to %.*s is not followed (HTTP %ld); check --url",
+                  SLICE_WHOLE(buf_slice(&shown)), client->status);
+    buf_free(&shown);
+    return false;
+}
+
 static bool client_read_answer(struct client *client)
 {
+    const char *location = NULL;
+    curl_easy_getinfo(client->channel.curl, CURLINFO_REDIRECT_URL, &location);
+    if (client->status / 100 == 3 && location != NULL)
+        return client_refuse_redirect(client, location);
     /* The broker never asks for a password, so this is a web server in front of it. */
     if (client->status == 401 && client->asked_for_password)
         return err_set(&client->error,

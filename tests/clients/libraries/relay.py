@@ -20,9 +20,7 @@ class Exchange(BaseHTTPRequestHandler):
         self.server.connections.add(self)
         if self.doomed:
             return
-        if self.path.startswith("/moved"):
-            self.answer(307, b"", {"Location": self.path.removeprefix("/moved")})
-        elif self.path.endswith("/push"):
+        if self.path.endswith("/push"):
             self.server.pushes.append(([item["payload"] for item in json.loads(self.body)["items"]], self.headers))
             self.server.on_push(self)
         else:

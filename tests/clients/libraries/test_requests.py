@@ -6,6 +6,8 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
+from itertools import product
+from operator import methodcaller
 from unittest.mock import patch
 from urllib.error import URLError
 
@@ -103,26 +105,18 @@ class AsyncRequests(StubCase):
         self.assertEqual(await self.count_pushes(404, {"error": "no such queue"}), 2)
         self.assertEqual(await self.count_pushes(403, {"error": "forbidden"}), 1)
 
-    async def test_a_redirect_takes_the_token_only_to_the_same_server(self):
-        other, tokens = Stub(), []
-        targets = iter(["/api/v1/moved", f"{other.url}/api/v1/moved", None])
-
-        def redirect(exchange):
-            tokens.append(exchange.headers["Authorization"])
-            target = next(targets)
-            exchange.answer(307, b"", {"Location": target}) if target else exchange.answer(204, b"")
-
-        self.stub.on_request = other.on_request = redirect
-        await self.request(token="a")
-        self.assertEqual(tokens, ["Bearer a", "Bearer a", None])
-
-    async def test_only_a_read_follows_redirects_and_not_for_ever(self):
-        self.stub.on_request = lambda exchange: exchange.answer(307, b"", {"Location": "/api/v1/again"})
-        with self.assertRaisesRegex(QueenError, "307"):
-            await self.request("POST")
-        with self.assertRaisesRegex(URLError, "more than 20 redirects"):
-            await self.request()
-        self.assertEqual(self.stub.requests, ["POST"] + ["GET"] * 21)
+    async def test_a_redirect_is_an_error_that_names_the_new_address(self):
+        url = self.stub.url
+        moved = f"{url.replace('//', '//ada:secret@')}/new/api/v1/timers?key=secret"
+        cases = [("POST", moved, f"{url}/new"), ("GET", "/login?next=secret", f"{url}/login")]
+        for status, (method, location, address) in product((300, 301, 302, 303, 307, 308), cases):
+            self.stub.requests.clear()
+            self.stub.on_request = methodcaller("answer", status, b"", {"Location": location})
+            with self.assertRaises(QueenError) as raised:
+                await self.request(method)
+            reason = f"a redirect to {address} is not followed; check the broker's URL"
+            self.assertEqual(str(raised.exception), f"Queen answered {status}: {reason}")
+            self.assertEqual(self.stub.requests, [method])
 
     async def test_a_large_job(self):
         await self.add("x" * 3_000_000)

@@ -18,9 +18,7 @@ from urllib.error import URLError
 from case import jobs
 from queen_jobs import AsyncJobs, Jobs, QueenError
 from queen_jobs._http.broker import Broker
-from queen_jobs._http.messages import HttpRequest
 from queen_jobs._http.servers import encoded_url
-from queen_jobs._http.transport import _redirected
 from relay import Exchange, Relay, RelayCase
 
 
@@ -99,11 +97,6 @@ class Blocking(RelayCase):
         with self.assertRaisesRegex(QueenError, r"Bearer \[token\]"):
             self.finish(self.client(self.relay.url, intercept=with_token).add(self.queue, 1))
 
-    def test_a_redirect_to_another_server_drops_credentials_in_any_case(self):
-        request = HttpRequest("GET", "https://a.example/x", {"authorization": "t", "Cookie": "c", "Accept": "*/*"}, None, 1)
-        self.assertEqual(_redirected(request, "https://b.example/x").headers, {"Accept": "*/*"})
-        self.assertEqual(_redirected(request, "/y").headers, request.headers)
-
     def test_a_damaged_compressed_answer(self):
         self.relay.on_push = lambda push: push.answer(201, gzip.compress(b"[]")[:-9], {"Content-Encoding": "gzip"})
         self.assertRaises(URLError, self.push)
@@ -127,9 +120,9 @@ class Blocking(RelayCase):
         self.push(f"{self.relay.url}/é b")
         self.assertEqual(self.stored(), 1)
 
-    def test_a_compressed_answer_and_a_redirect(self):
+    def test_a_compressed_answer(self):
         self.relay.on_push = lambda push: push.answer(201, gzip.compress(push.forward()[1]), {"Content-Encoding": "gzip"})
-        self.assertEqual(self.finish(self.client(f"{self.relay.url}/moved").get(self.queue, self.push()))["data"], 1)
+        self.assertEqual(self.finish(self.client(self.relay.url).get(self.queue, self.push()))["data"], 1)
 
     def test_errors(self):
         with socket.socket() as deaf, self.assertRaises(URLError) as raised:

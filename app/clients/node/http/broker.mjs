@@ -13,6 +13,7 @@ export const POLL_SECONDS = 30;
 const REQUEST_SECONDS = 40; // Longer than a poll, and than the broker's own time limit.
 const REPEATABLE_WRITE = 'definitions/create'; // It leaves an existing queue as it is.
 const REPEAT_WITHIN_MS = 9000; // A later repeat of a poll would not end within REQUEST_SECONDS.
+const FETCH_OPTIONS = /** @type {const} */ ({ cache: 'no-store', redirect: 'manual' });
 
 /** @typedef {string | (() => string | undefined | Promise<string | undefined>)} Token */
 /** @typedef {{ seconds?: number, controller?: AbortController }} Limits */
@@ -168,7 +169,7 @@ export class Broker {
             if (this.task) headers['Queen-Task'] = this.task;
 
             /** @type {Request} */
-            const request = { method, headers, body: json, signal, cache: 'no-store' };
+            const request = { method, headers, body: json, signal, ...FETCH_OPTIONS };
             const answer = await this.#sendOrRepeat(path, request);
             return this.#read(answer, token);
         });
@@ -211,7 +212,10 @@ export class Broker {
         const warning = answer.headers.get('Queen-Warning');
         if (warning) this.warn(`Queen warns: ${warning}`);
         const text = await answer.text();
-        if (!answer.ok) throw new QueenError(answer.status, withoutToken(text, token));
+        if (!answer.ok) {
+            const reason = describeRedirect(answer, this.#url) ?? text;
+            throw new QueenError(answer.status, withoutToken(reason, token));
+        }
         if (answer.status === 204) return null;
         return fromJson(text, (loss) => this.warn(`Queen warns: ${loss}`));
     }
@@ -236,6 +240,21 @@ export class Broker {
             this.#requests.delete(controller);
         }
     }
+}
+
+/**
+ * Names the new address without its user, password and query, which may be secret.
+ * @param {Answer} answer
+ * @param {string} url the broker's
+ * @returns {string | undefined} undefined unless the answer is a redirect
+ */
+function describeRedirect({ status, headers }, url) {
+    const location = status >= 300 && status < 400 && headers.get('Location');
+    const target = location && URL.parse(String(location), `${url}/api/v1/`);
+    if (!target) return undefined;
+    const [prefix] = target.pathname.split('/api/v1/');
+    const address = `${target.protocol}//${target.host}${prefix}`;
+    return `a redirect to ${address} is not followed; check the broker's URL`;
 }
 
 /** @param {number} seconds */

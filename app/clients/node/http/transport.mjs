@@ -10,8 +10,6 @@ import { wholeTurn } from './timers.mjs';
 const IDLE_MS = 4000; // Less than most servers keep an idle connection.
 const CONNECT_SECONDS = 10;
 const FRESH_MS = 5; // For this long after an answer, the loop's view of the connections is current.
-const REDIRECTS = [301, 302, 303, 307, 308];
-const MAX_REDIRECTS = 20;
 const HANG_UP_CODES = ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'];
 const COMMON_HEADERS = { Accept: '*/*', 'Accept-Encoding': 'gzip', 'User-Agent': 'node' };
 
@@ -22,6 +20,7 @@ const COMMON_HEADERS = { Accept: '*/*', 'Accept-Encoding': 'gzip', 'User-Agent':
  * @property {string} [body]
  * @property {AbortSignal} signal
  * @property {'no-store'} cache Next.js would answer from its cache, even for a POST
+ * @property {'manual'} redirect fetch would turn a POST into a GET, or drop the token
  *
  * @typedef {object} Answer The part of fetch's Response that the package uses.
  * @property {boolean} ok
@@ -69,40 +68,20 @@ export function isHangUp(error) {
 /**
  * @param {string} address
  * @param {Request} request
- * @param {number} [redirects] how many have led here
  * @returns {Promise<Answer>}
  */
-export async function sendRequest(address, request, redirects = 0) {
+export async function sendRequest(address, request) {
     const url = urlOf(address);
     await noticeClosedConnections();
     const { response, content } = await exchange(url, request);
     answeredAt = performance.now();
     const { statusCode: status = 0, headers } = response;
-    if (REDIRECTS.includes(status) && headers.location && redirects < MAX_REDIRECTS) {
-        const next = new URL(headers.location, url);
-        const nextRequest = redirected(request, status, next.origin === url.origin);
-        return sendRequest(next.href, nextRequest, redirects + 1);
-    }
     return {
         ok: status < 300,
         status,
         headers: { get: (name) => headers[name.toLowerCase()] },
         text: () => textOf(content, headers['content-encoding']),
     };
-}
-
-/**
- * Returns the request that follows a redirect, by fetch's rules.
- * @param {Request} request
- * @param {number} status
- * @param {boolean} isSameOrigin
- * @returns {Request}
- */
-function redirected(request, status, isSameOrigin) {
-    const next = { ...request, headers: { ...request.headers } };
-    if (!isSameOrigin) delete next.headers.Authorization;
-    const becomesGet = status === 303 || (status < 303 && request.method === 'POST');
-    return becomesGet ? { ...next, method: 'GET', body: undefined } : next;
 }
 
 /** An event loop that was blocked has not seen which connections the server has closed. */

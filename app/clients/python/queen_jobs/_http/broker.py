@@ -13,6 +13,7 @@ from collections.abc import Coroutine
 from contextlib import nullcontext
 from typing import Any, Literal, cast
 from urllib.error import URLError
+from urllib.parse import urljoin, urlsplit
 
 from .._errors import QueenError, log
 from .credentials import (
@@ -181,10 +182,27 @@ class Broker:
         return await send(request, self.intercept, blocks=self.blocks)
 
 
+def _describe_redirect(response: HttpResponse, request: HttpRequest) -> str | None:
+    """Names the new address without its user, password and query, which may be secret."""
+    location = response.headers.get("location")
+    if not (300 <= response.status < 400 and location):
+        return None
+    try:
+        target = urlsplit(urljoin(request.url, location))
+    except ValueError:
+        return None
+    host = target.netloc.rpartition("@")[2]
+    prefix = target.path.partition(API)[0]
+    return f"a redirect to {target.scheme}://{host}{prefix} is not followed; check the broker's URL"
+
+
 def _content_of(response: HttpResponse, request: HttpRequest) -> Any:
     if warning := response.headers.get("queen-warning"):
         log.warning("Queen warns: %s", warning)
     if not 200 <= response.status < 300:
-        text = without_secret(text_of(response), request.headers.get("Authorization"))
+        text = without_secret(
+            _describe_redirect(response, request) or text_of(response),
+            request.headers.get("Authorization"),
+        )
         raise QueenError(response.status, text)
     return None if response.status == 204 else json.loads(response.content)

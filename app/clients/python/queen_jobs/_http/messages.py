@@ -9,7 +9,7 @@ from email.message import Message
 SLOWEST_UPLOAD_BYTES = 1 << 20  # A request may take its time limit again for each such part.
 
 
-@dataclass(slots=True, repr=False)  # The URL of a redirect may hold a secret.
+@dataclass(slots=True, repr=False)  # The headers hold the token.
 class HttpRequest:
     """A request to the broker. The function `intercept` may change it.
 
