@@ -7964,7 +7964,7 @@ components:
       type: boolean
       description: >-
         Present while a group that a pop by namespace or task, or a seek, has subscribed has not popped this queue. It keeps its place and holds retention.
-        It counts for the queue's `pending`, `maxSize`, flows and the job routes' default group only in the partitions where a seek or a position has placed it.
+        It counts for the queue's `pending` and `maxSize` only in the ordered partitions where a seek or a position has placed it. Workers, flows and the job routes' default group ignore it.
     EraseCounts:
       type: object
       required: [messages, retries, deadLetters, timers, schedules, outbox, traces, cursors, streamState, jobHistory, dedupRecords]

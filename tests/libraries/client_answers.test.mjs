@@ -144,6 +144,7 @@ describe('a call on a job', () => {
         const { jobs, answers, sentTo, warnings } = scriptedClient(t);
         const groups = [
             { name: 'undated', subscriptionCreatedAt: null },
+            { name: 'absent', subscriptionCreatedAt: '2019-01-01', awaitsFirstPop: true },
             { name: 'younger', subscriptionCreatedAt: '2021-01-01' },
             { name: 'older', subscriptionCreatedAt: '2020-01-01' },
         ];
@@ -157,7 +158,7 @@ describe('a call on a job', () => {
 
         assert.deepEqual([await usedGroup(), await usedGroup()], ['older', 'older']);
         assert.equal(sentTo('consumer-groups').length, 1);
-        assert.match(warnings[0], /has 3 consumer groups; the oldest, older, is used/);
+        assert.match(warnings[0], /has 2 consumer groups; the oldest, older, is used/);
         groups.pop();
         assert.equal(await usedGroup(), 'younger');
     });

@@ -109,6 +109,12 @@ static bool answer_is_out_of_scope(const struct call *call)
     return slice_is(answer_get(call->client.answer, "code").raw, "\"scope_denied\"");
 }
 
+/* A pause, a seek or a pop of another queue also puts a group on the list. */
+static bool group_has_popped(struct json_value group)
+{
+    return answer_has(group, "subscriptionCreatedAt") && !answer_is_true(group, "awaitsFirstPop");
+}
+
 void setup_receive_groups(const struct call *call)
 {
     struct source *source = call->search.source;
@@ -128,8 +134,11 @@ void setup_receive_groups(const struct call *call)
     const char *name = NULL;
     struct json_iter groups = answer_each(call->client.answer, "");
     for (struct json_value group; json_next(&groups, &group);) {
-        name = answer_text(&source->arena, group, "name");
-        exists |= source->group != NULL && strcmp(name, source->group) == 0;
+        const char *listed = answer_text(&source->arena, group, "name");
+        exists |= source->group != NULL && strcmp(listed, source->group) == 0;
+        if (!group_has_popped(group))
+            continue;
+        name = listed;
         buf_printf(&list, "%s%s", count++ > 0 ? ", " : "",
                    default_group_as("--default-group", name));
     }

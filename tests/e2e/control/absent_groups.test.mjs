@@ -156,6 +156,16 @@ describe('an absent group', () => {
         }
     });
 
+    it('does not count among jobs after a seek, because no worker would join it', async () => {
+        const queue = unique(), jobs = jobRoutes(c.queen, queue), flow = { key: queue, concurrency: 1 };
+        await c.queen.configure(queue, JOBS);
+        await c.queen.push(queue, ['unwanted']);
+        await seek(queue, 'sought', { timestamp: new Date(0) });
+        assert.equal((await jobs.cancel('unwanted')).status, 200);
+        await post('push', { items: ['a', 'b'].map((transactionId) => ({ queue, transactionId, payload: 1, flow })) });
+        for (const id of ['a', 'b']) await work(queue, [id]);
+    });
+
     it('counts after a position in a partition that is newer than its seek', async () => {
         const { queue, group } = await joinedBySeek(LIMITED);
         await c.queen.push(queue, ['a', 'b']);

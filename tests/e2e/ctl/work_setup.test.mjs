@@ -34,6 +34,28 @@ describe('the setup of queenctl work', { concurrency: 4 }, () => {
         assert.equal((await work(queues)).out, '');
     });
 
+    it('joins no group that has not popped', async () => {
+        const unused = await jobQueue(c.queen, ['new']), used = await usedBy('senders');
+        await c.queen.push(used, ['new']);
+        for (const queue of [unused, used]) {
+            for (const [action, body] of [['pause', {}], ['seek', { toEnd: true }], ['configure', { options: { retryLimit: 1 } }]]) {
+                assert.equal((await c.queen.post(`/api/v1/consumer-groups/${action}/queues/${queue}/${action}`, body)).status, 200);
+            }
+        }
+        assert.deepEqual((await work([unused, used])).out.trim().split('\n').sort(), ['new __QUEUE_MODE__', 'new senders']);
+    });
+
+    it('ends at a redirect, as any command does, and names the new address', async (t) => {
+        const Location = 'https://ada:secret@127.0.0.1:1/new/api/v1/resources?key=secret';
+        for (const status of [301, 307]) {
+            const url = await startRelay(t, c.instance.url, (_, response) => response.writeHead(status, { Location }).end());
+            for (const words of [['work', 'mail', '--url', url, ...PRINT], ['resume', 'mail', '--url', url], ['queues', '--url', url]]) {
+                const { err } = await finish(c, words, { code: 1 });
+                assert.ok(err.includes(`a redirect to https://127.0.0.1:1/new is not followed (HTTP ${status})`), err);
+            }
+        }
+    });
+
     it('waits for the broker to tell the group', async (t) => {
         const queue = await usedBy('senders'), faults = new Set(['resources', 'consumer-groups']);
         const url = await startRelay(t, c.instance.url, (request, response) => faults.delete(routeOf(request).split('?')[0]) && response.writeHead(502).end());

@@ -41,6 +41,17 @@ const SCENARIOS = {
         assert.deepEqual(new Set(listed.map(({ id }) => id)), new Set(ids));
     },
 
+    async 'chooses no group that has not popped'(task, { queen }) {
+        const act = (group, action, body) => queen.post(`/api/v1/consumer-groups/${group}/queues/${task.name}/${action}`, body);
+        await task.add(1);
+        await act('paused', 'pause', {});
+        await act('sought', 'seek', { toEnd: true });
+        assert.deepEqual([await task.isPaused(), (await task.counts()).ready], [false, 1]);
+        await task.start();
+        await until(async () => (await task.counts()).completed === 1, 'the job has run').finally(task.stop);
+        assert.equal((await queen.get(`/api/v1/jobs/${task.name}`)).json.consumerGroup, '__QUEUE_MODE__');
+    },
+
     async 'uses the oldest of two groups, and lets its running job finish'(task, { queen }) {
         const pauseGroup = (group) => queen.post(`/api/v1/consumer-groups/${group}/queues/${task.name}/pause`, {});
         const takeFirst = (consumerGroup) => queen.take(task.name, ['a'], { consumerGroup, subscriptionMode: 'all', batch: 1 });

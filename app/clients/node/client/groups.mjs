@@ -1,5 +1,5 @@
-// Chooses a queue's consumer group: the one that the caller named, or else the oldest.
-// A group that someone creates later by mistake therefore changes nothing.
+// Chooses a queue's consumer group: the one that the caller named, or else the oldest
+// that has popped. A group that someone creates by mistake therefore changes nothing.
 import { hasStatus } from '../errors.mjs';
 
 /**
@@ -7,7 +7,13 @@ import { hasStatus } from '../errors.mjs';
  * @import { Memory } from './memory.mjs'
  */
 
-/** @typedef {{ name: string, subscriptionCreatedAt: string | null, paused?: boolean }} Group */
+/**
+ * @typedef {object} Group
+ * @property {string} name
+ * @property {string | null} subscriptionCreatedAt
+ * @property {boolean} [awaitsFirstPop]
+ * @property {boolean} [paused]
+ */
 
 const DEFAULT_GROUP = '__QUEUE_MODE__';
 
@@ -36,8 +42,7 @@ export class Groups {
     async choose(queue, broker = this.#broker) {
         if (this.#given) return this.#given;
         const groups = await listGroups(broker, queue);
-        const names = groups.map(({ name }) => name);
-        return this.chooseAmong(queue, names, broker);
+        return this.chooseAmong(queue, namesThatPopped(groups), broker);
     }
 
     /**
@@ -46,13 +51,13 @@ export class Groups {
      */
     async isPaused(queue) {
         const groups = await listGroups(this.#broker, queue);
-        const group = this.#given ? groups.find(({ name }) => name === this.#given) : groups[0];
-        return Boolean(group?.paused);
+        const chosen = this.#given || (namesThatPopped(groups)[0] ?? DEFAULT_GROUP);
+        return groups.some(({ name, paused }) => name === chosen && paused);
     }
 
     /**
      * @param {string} queue
-     * @param {string[]} groups Its groups, from the oldest to the newest.
+     * @param {string[]} groups Its groups that have popped, from the oldest to the newest.
      * @param {Broker} broker Gets the warning.
      * @returns {string}
      */
@@ -90,21 +95,22 @@ export class Groups {
 /**
  * @param {Broker} broker
  * @param {string} queue
- * @returns {Promise<Group[]>} From the oldest to the newest.
+ * @returns {Promise<Group[]>}
  */
-async function listGroups(broker, queue) {
-    const path = `consumer-groups?queue=${encodeURIComponent(queue)}`;
-    const groups = await broker.request('GET', path);
-    return groups.sort(oldestFirst);
+function listGroups(broker, queue) {
+    return broker.request('GET', `consumer-groups?queue=${encodeURIComponent(queue)}`);
 }
 
 /**
- * A group without a time comes last, because letters sort after the digits of a date.
- * @param {Group} a
- * @param {Group} b
+ * A pause, a seek or a pop of another queue also puts a group on the list.
+ * @param {Group[]} groups
+ * @returns {string[]} From the oldest to the newest.
  */
-function oldestFirst(a, b) {
-    return (a.subscriptionCreatedAt ?? 'never').localeCompare(b.subscriptionCreatedAt ?? 'never');
+function namesThatPopped(groups) {
+    return groups
+        .filter((group) => group.subscriptionCreatedAt && !group.awaitsFirstPop)
+        .sort((a, b) => `${a.subscriptionCreatedAt}`.localeCompare(`${b.subscriptionCreatedAt}`))
+        .map(({ name }) => name);
 }
 
 /** @param {unknown} error */

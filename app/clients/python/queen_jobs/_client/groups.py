@@ -1,9 +1,10 @@
 """Chooses a queue's consumer group.
 
-Unless the caller names one, it is the oldest, so that a stray later group changes nothing.
+Unless the caller names one, it is the oldest that has popped, so a stray group changes nothing.
 """
 
 from collections.abc import Awaitable, Callable
+from operator import itemgetter
 from typing import Any
 from urllib.parse import urlencode
 
@@ -14,8 +15,14 @@ from .memory import Memory
 DEFAULT_GROUP = "__QUEUE_MODE__"
 
 
-def _creation_time(group: dict[str, Any]) -> str:
-    return group["subscriptionCreatedAt"] or "never"  # Letters sort after every date.
+def _names_that_popped(groups: list[dict[str, Any]]) -> list[str]:
+    """Oldest first. A pause, a seek or a pop of another queue also puts a group on the list."""
+    popped = [
+        group
+        for group in groups
+        if group["subscriptionCreatedAt"] and not group.get("awaitsFirstPop")
+    ]
+    return [group["name"] for group in sorted(popped, key=itemgetter("subscriptionCreatedAt"))]
 
 
 class Groups:
@@ -29,22 +36,19 @@ class Groups:
     async def choose(self, queue: str) -> str:
         if self.given:
             return self.given
-        names = [group["name"] for group in await self._oldest_first(queue)]
-        return self.choose_among(queue, names)
+        return self.choose_among(queue, _names_that_popped(await self._list(queue)))
 
     async def is_paused(self, queue: str) -> bool:
         """Whether the group that would be chosen has a pause of its own."""
-        groups = await self._oldest_first(queue)
-        if self.given:
-            groups = [group for group in groups if group["name"] == self.given]
-        return bool(groups and groups[0].get("paused"))
+        groups = await self._list(queue)
+        chosen = self.given or next(iter(_names_that_popped(groups)), DEFAULT_GROUP)
+        return any(group["name"] == chosen and group.get("paused") for group in groups)
 
-    async def _oldest_first(self, queue: str) -> list[dict[str, Any]]:
-        groups = await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
-        return sorted(groups, key=_creation_time)
+    async def _list(self, queue: str) -> Any:
+        return await self._broker.request("GET", f"consumer-groups?{urlencode({'queue': queue})}")
 
     def choose_among(self, queue: str, groups: list[str]) -> str:
-        """Takes the queue's groups from the oldest to the newest."""
+        """Takes the queue's groups that have popped, from the oldest to the newest."""
         if self.given:
             return self.given
         if not groups:
