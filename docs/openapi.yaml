@@ -581,6 +581,7 @@ paths:
           An empty id counts as absent.
         - A push that cannot reach PostgreSQL is written to the host's spool and reports `buffered`. This happens after `QUEEN_PUSH_SPOOL_AFTER_MS` when no
           connection is up, and at `QUEEN_REQUEST_TIMEOUT_MS` otherwise. `failed` means that the spool could not take it either.
+        - If PostgreSQL or the spool fails for every item, the push gets 503 `not_stored`, or 500 in push maintenance.
         - A host with peers spools only in push maintenance, with the balancer's header `Queen-Balancer: last`, or if every item goes to the `Default` partition of a job queue, a spread queue or a task.
           Any other push that needs the spool gets 503 `spool_off`.
           So does a push to a worker without an encryption key that started during the outage, unless the deployment is known to need no key.

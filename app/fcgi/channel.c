@@ -10,6 +10,7 @@
 #include "fcgi/parts.h"
 #include "fcgi/preview.h"
 #include "wire/json_tree.h"
+#include "wire/json_write.h"
 
 #include <errno.h>
 #include <fastcgi.h>
@@ -180,8 +181,12 @@ void request_answer_later(struct request *r, const char *code, const char *text)
 
 void request_answer_unavailable(struct request *r, const char *code, const char *text)
 {
-    struct buf body = {0};
-    buf_printf(&body, "{\"error\":\"%s: %s\",\"code\":\"%s\"}", code, text, code);
+    struct buf error = {0}, body = {0};
+    buf_printf(&error, "%s: %s", code, text);
+    BUF_PUT_LITERAL(&body, "{\"error\":");
+    json_write_string(&body, buf_slice(&error));
+    buf_printf(&body, ",\"code\":\"%s\"}", code);
+    buf_free(&error);
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 

@@ -165,7 +165,7 @@ void request_answer_json(struct request *r, int status, struct json_object *tree
 /* 429 with Retry-After, once the body has been read. code and text are literals without quotes. */
 void request_answer_later(struct request *r, const char *code, const char *text);
 void request_answer_overloaded(struct request *r);
-/* 503 with Retry-After, and an error that begins with the code. Neither may have quotes. */
+/* 503 with Retry-After, and an error that begins with the code. The code has no quotes. */
 void request_answer_unavailable(struct request *r, const char *code, const char *text);
 
 /* {"error":"<text>"} with the text escaped. */

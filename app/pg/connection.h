@@ -114,5 +114,7 @@ void lane_notified(struct pg_lane *lane, const char *payload);
 void lane_job_over(struct pg_lane *lane, struct pg_job *job, const struct pg_outcome *outcome);
 /* Nothing of the job has happened; it goes back to the head of the queue. */
 void lane_job_again(struct pg_lane *lane, struct pg_job *job);
+/* Each connection of the lane may have an outdated statement, so a job gets a try for each. */
+bool lane_may_replan(const struct pg_lane *lane, const struct pg_job *job);
 
 #endif

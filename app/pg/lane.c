@@ -337,7 +337,7 @@ void pg_lane_submit(struct pg_lane *lane, struct pg_job *job)
         return;
     }
     job->lane = lane;
-    job->replanned = false;
+    job->replans = 0;
     job->lock_wait_end_ms = 0;
     job->timer.fire = job_timer;
     job->until_ms = job->deadline_ms != 0 ? job->deadline_ms
@@ -504,6 +504,11 @@ void lane_job_again(struct pg_lane *lane, struct pg_job *job)
     loop_task_queue(lane->loop, &lane->dispatch_task);
     if (job->withdrawn)
         pg_job_withdraw(job);
+}
+
+bool lane_may_replan(const struct pg_lane *lane, const struct pg_job *job)
+{
+    return job->replans < lane->connection_count;
 }
 
 struct pg_lane *pg_lane_share(struct pg_lane *lane)

@@ -97,7 +97,7 @@ struct pg_job {
         PG_JOB_DROPPED
     } state;
     bool hasty;     /* this try waits 10 ms for a lock */
-    bool replanned; /* it has been prepared anew once already */
+    int replans; /* how often it has met an outdated prepared statement */
     struct pg_lane *lane;
     struct loop_timer timer; /* while deferred, queued or running */
     uint64_t until_ms;       /* the deadline that applies */

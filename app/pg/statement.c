@@ -138,6 +138,18 @@ void statement_start(struct connection *c)
         statement_prepare(c);
 }
 
+/* Whether the error is about the prepared statement: it is gone, its result has another type now,
+ * or a parameter's type was dropped and made again, as by a restore. The server keeps the ids of
+ * those types for the statement's life, and does not translate the text of an internal error. */
+static bool statement_is_outdated(const char *state, const char *function, const char *text)
+{
+    if (strcmp(state, "0A000") == 0)
+        return function != NULL && strcmp(function, "RevalidateCachedQuery") == 0;
+    if (strcmp(state, "XX000") == 0)
+        return strstr(text, "cache lookup failed") != NULL;
+    return strcmp(state, "26000") == 0;
+}
+
 /* Reads one result of the current statement. */
 static void statement_note(struct connection *c, PGresult *r)
 {
@@ -165,10 +177,7 @@ static void statement_note(struct connection *c, PGresult *r)
         c->uncertain |= severity == NULL || strcmp(severity, "PANIC") == 0 ||
                         (strcmp(severity, "FATAL") == 0 && c->rows != NULL) ||
                         memcmp(state, "08", 2) == 0 || strcmp(state, "40003") == 0;
-        /* "cached plan must not change result type", or a prepared statement that is gone. */
-        c->replan =
-            strcmp(state, "26000") == 0 || (strcmp(state, "0A000") == 0 && function != NULL &&
-                                            strcmp(function, "RevalidateCachedQuery") == 0);
+        c->replan = statement_is_outdated(state, function, c->text);
     }
     PQclear(r);
 }
@@ -178,8 +187,8 @@ static void statement_over(struct connection *c)
 {
     struct pg_job *job = c->job;
     connection_hear(c); /* libpq shows what came behind a result only after that is taken */
-    if (c->replan && !job->replanned) {
-        job->replanned = true;
+    if (c->replan && lane_may_replan(c->lane, job)) {
+        job->replans++;
         connection_lost(c, "a statement has to be prepared anew");
         return;
     }

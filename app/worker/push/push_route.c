@@ -156,12 +156,21 @@ static void push_answer_results(const struct push_call *push, bool counts_only)
     request_answer(push->r, status, NULL, (struct slice){0}, &body);
 }
 
+/* Clients repeat a request after a 5xx, but not an item. Maintenance has its own status. */
+static bool push_has_failed_whole(const struct push_call *push)
+{
+    return push->failure[0] != '\0' && push->tally[PUSH_FAILED] == push->count &&
+           !push->maintenance;
+}
+
 static void push_done(struct push_call *push, enum push_outcome outcome)
 {
-    if (outcome == PUSH_CALL_SETTLED && !push->lacks_spool)
-        push_answer_results(push, TABLE_OWNER(push, struct push_route, call)->counts_only);
-    else
+    if (outcome != PUSH_CALL_SETTLED || push->lacks_spool)
         push_call_refuse(push, outcome);
+    else if (push_has_failed_whole(push))
+        request_answer_unavailable(push->r, "not_stored", push->failure);
+    else
+        push_answer_results(push, TABLE_OWNER(push, struct push_route, call)->counts_only);
 }
 
 static bool push_has_one_queue(const struct push_call *push)

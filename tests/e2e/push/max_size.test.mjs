@@ -205,7 +205,7 @@ describe('maxSize', () => {
         const queue = await limited(1);
         await near.queen.push(queue, ['a']);
         t.after(await hideFunctions(near.instance, 'queueLoad'));
-        assert.deepEqual(tally(await burst(queue, 12)), { failed: 6, db_error: 6 });
+        assert.deepEqual(tally(await burst(queue, 12)), { not_stored: 6, db_error: 6 });
         assert.equal(await stored(queue), 1);
     });
 

@@ -12,7 +12,7 @@ describe('a push that PostgreSQL refuses', () => {
         const tries = `public."${unique('tries')}"`;
         await c.instance.psql(`create sequence ${tries}`);
         t.after(await beforeWrites(c.instance, [WRITES.segment],
-            `if nextval('${tries}') <= ${count} then raise 'refused by the test' using errcode = '${sqlstate}'; end if`));
+            `if nextval('${tries}') <= ${count} then raise 'refused by the "test"' using errcode = '${sqlstate}'; end if`));
         return async () => Number(await c.instance.psql(`select last_value from ${tries}`));
     }
 
@@ -23,7 +23,8 @@ describe('a push that PostgreSQL refuses', () => {
             const tries = await failTries(t, '23514', 1);
             const answer = await c.queen.pushItems([{ queue, partition, transactionId: 'refused', payload: 1 }]);
             assert.equal(await tries(), 1);
-            assert.match(answer.text, /"failed"|"error"/);
+            assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'not_stored', '1'], answer.text);
+            assert.match(answer.json.error, /refused by the "test"/);
             await c.queen.push(queue, ['later'], partition);
             const { json } = await c.queen.pop(queue, { batch: 10, partitions: 2 });
             assert.deepEqual(json.messages.map((message) => message.transactionId).sort(), ['first', 'later']);
