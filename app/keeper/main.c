@@ -113,6 +113,12 @@ static bool keeper_start(struct keeper *k, struct err *err)
     return true;
 }
 
+static void keeper_ready(void)
+{
+    logger_info("keeper", "ready");
+    program_ready();
+}
+
 int main(int argc, char **argv)
 {
     static struct keeper k;
@@ -138,7 +144,7 @@ int main(int argc, char **argv)
     struct headroom *headroom = headroom_new(&k);
     struct reclaim *reclaim = reclaim_new(&k);
     struct metrics *metrics = metrics_new(&k);
-    struct peers *peers = peers_new(&k, metrics);
+    struct peers *peers = peers_new(&k, metrics, keeper_ready);
     struct blocks *blocks = blocks_new(&k, metrics);
     struct timers *timers = timers_new(&k, hints, &err);
     struct maintenance *maintenance = maintenance_new(&k, hints);
@@ -148,8 +154,6 @@ int main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     struct dedup_reader *dedup = k.settings.dedup_cache ? dedup_reader_new(&k) : NULL;
-    logger_info("keeper", "ready");
-    program_ready();
     loop_limit_rounds(LOOP_ROUND_MAX_S);
     loop_run(k.loop);
     if (dedup != NULL)

@@ -13,6 +13,7 @@
 
 enum {
     INTERVAL_MS = 60000,
+    RETRY_MS = 2000, /* other hosts know of this one only by its report (peers.h) */
     RATES_MS = 5000,
     MESSAGES_MS = 5000,
     /* Another host that has looked in the last so many seconds spares this one the work. */
@@ -89,14 +90,14 @@ static void counters_build(struct pg_job *job, struct pg_params *params)
         pg_param_text(params, buf_slice(&m->queue_defaults));
 }
 
-static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *)
+static uint64_t counters_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct metrics *m = TABLE_OWNER(job, struct metrics, counters.job);
     if (m->finishing && m->counters_final)
         loop_stop(m->keeper->loop);
     else if (m->finishing)
         return 0;
-    return pg_periodic_every(&m->counters, INTERVAL_MS);
+    return outcome->status == PG_DONE ? pg_periodic_every(&m->counters, INTERVAL_MS) : RETRY_MS;
 }
 
 static const struct pg_step counters_step = {&counters_statement, counters_build, counters_done,

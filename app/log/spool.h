@@ -92,8 +92,9 @@ void spool_path(const struct settings *settings, char *out, size_t size);
 
 /* Notes say what held when this host last had its database. Each is an empty file in the spool's
  * directory, so it outlasts a restart. */
-#define SPOOL_HAS_PEERS "has-peers"    /* other hosts shared the database */
-#define SPOOL_NO_KEY    "needs-no-key" /* no host had had a key, and no queue was encrypted */
+#define SPOOL_HAS_LOOKED "has-looked"   /* without it, the host counts as having peers */
+#define SPOOL_HAS_PEERS  "has-peers"    /* other hosts shared the database */
+#define SPOOL_NO_KEY     "needs-no-key" /* no host had had a key, and no queue was encrypted */
 
 bool spool_has_note(const struct settings *settings, const char *note);
 [[nodiscard]] bool spool_set_note(const struct settings *settings, const char *note, bool holds,

@@ -171,6 +171,11 @@ static bool push_is_ordered(const struct push_call *push)
     return false;
 }
 
+static bool host_is_alone(const struct settings *settings)
+{
+    return spool_has_note(settings, SPOOL_HAS_LOOKED) && !spool_has_note(settings, SPOOL_HAS_PEERS);
+}
+
 const char *push_spool_bar(const struct push_call *push)
 {
     const struct settings *settings = &push->w->settings;
@@ -182,7 +187,7 @@ const char *push_spool_bar(const struct push_call *push)
         return "PostgreSQL cannot say which queues are encrypted, and this host has no "
                "QUEEN_ENCRYPTION_KEY to spool the push with";
     if (push->maintenance || decline_is_exhausted(push->r) || !push_is_ordered(push) ||
-        !spool_has_note(settings, SPOOL_HAS_PEERS))
+        host_is_alone(settings))
         return nullptr;
     return "this host cannot store the push now, and a push through another host could overtake "
            "it in the spool. Send it again, to any host";

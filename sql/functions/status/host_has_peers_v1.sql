@@ -1,6 +1,7 @@
 -- host_has_peers_v1: whether another host runs on this database.
 --
 -- Parameters: p_host, p_instance  the caller, as of metrics_rollup_v1; p_running_ms  its age
+-- Returns:    NULL if another host has reported lately, but not since the caller's start
 -- Algorithm:  a keeper reports at its start and every minute, so a host that was killed counts for
 --             three more minutes. It counts only if it has been seen since the caller's start,
 --             because it may be the caller's predecessor under another name.
@@ -14,8 +15,9 @@ returns boolean
 language plpgsql
 as $$
 declare
+    c_lately constant timestamptz := now() - interval '3 minutes';
     c_since constant timestamptz :=
-        now() - least(p_running_ms * interval '1 millisecond', interval '3 minutes');
+        greatest(now() - p_running_ms * interval '1 millisecond', c_lately);
     v_others record;
 begin
     select max(report.taken_at) as reported_at, max(report.answered_at) as answered_at
@@ -29,6 +31,9 @@ begin
         where (own.host, own.instance) = (p_host, p_instance)
           and greatest(own.taken_at, own.answered_at) < v_others.reported_at;
     end if;
-    return (greatest(v_others.reported_at, v_others.answered_at) > c_since) is true;
+    if greatest(v_others.reported_at, v_others.answered_at) > c_since then
+        return true;
+    end if;
+    return case when v_others.reported_at > c_lately then null else false end;
 end
 $$;

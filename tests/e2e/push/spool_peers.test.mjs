@@ -1,10 +1,11 @@
 // A host that has peers keeps ordered pushes out of its spool, because a push through a peer would overtake them.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { describe, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { AS_LAST_RESORT, hasPeers, peersFile, useFarHost } from '../../lib/far_host.mjs';
-import { NamedTimers, PEER_GRACE } from '../../lib/internals/named_timers.mjs';
-import { addKilledPredecessor } from '../../lib/internals/series.mjs';
+import { hold } from '../../lib/hold.mjs';
+import { holding, NamedTimers, PEER_ANSWER, PEER_GRACE } from '../../lib/internals/named_timers.mjs';
+import { addKilledPredecessor, SILENCE_HOSTS } from '../../lib/internals/series.mjs';
 import { jobQueue } from '../../lib/jobs.mjs';
 import { duringOutage } from '../../lib/outage.mjs';
 import { unique, until, useQueen } from '../../lib/queen.mjs';
@@ -13,13 +14,24 @@ const timers = new NamedTimers();
 const near = useQueen({ workers: 1, env: timers.env });
 
 describe('a host with a peer', () => {
-    const far = useFarHost(near, { workers: 1, env: { QUEEN_PUSH_SPOOL_AFTER_MS: '100' } });
+    /** @type {() => Promise<void>} */
+    let letNearAnswer;
+    before(async () => { letNearAnswer = await hold(near.instance, SILENCE_HOSTS); });
+    after(() => letNearAnswer());
+    const far = useFarHost(near, { workers: 1, env: { ...holding(PEER_ANSWER), QUEEN_PUSH_SPOOL_AFTER_MS: '100' } });
 
     /** The status of the first item, or the code of a refusal. @param {object[]} items @param {object} [options] */
     async function push(items, options) {
         const { status, json } = await far.queen.post('/api/v1/push', { items: items.map((item) => ({ payload: 1, ...item })) }, options);
         return status === 201 ? json[0].status : `${status} ${json.code}`;
     }
+
+    it('refuses an ordered push before the peer has answered', async (t) => {
+        t.after(letNearAnswer);
+        const queue = unique();
+        await until(async () => await push([{ queue }]) === 'queued', 'the host stores a push');
+        await duringOutage(far, async () => assert.equal(await push([{ queue }]), '503 spool_off'));
+    });
 
     it('refuses a whole push with an ordered item, but spools jobs and a last resort', async () => {
         const ledger = unique(), jobs = await jobQueue(far.queen, []);
@@ -58,6 +70,7 @@ describe('a host with a peer', () => {
     it('does not take a host for a peer that was killed before its start', async (t) => {
         await addKilledPredecessor(near.instance);
         t.after(timers.skip(PEER_GRACE));
+        t.after(timers.skip(PEER_ANSWER));
         for (let i = 0; i < 2; i++) { // the first look may have begun earlier
             fs.writeFileSync(peersFile(near.instance), '');
             await until(() => !hasPeers(near.instance), 'the host finds no peer');

@@ -29,6 +29,8 @@ export const CRASH_SPREAD = 'crash-spread';
 export const SPOOL_HEAD_START = 'spool-head-start';
 /** A host still counts a peer that it no longer sees. A skip also ends this timer while it runs. */
 export const PEER_GRACE = 'peer-grace';
+/** A host that starts waits for the answer of another that has reported lately. A skip also ends this timer while it runs. */
+export const PEER_ANSWER = 'peer-answer';
 /** A block's call goes on searching for delayed messages. */
 export const BLOCK_SCAN = 'block-scan';
 

@@ -18,6 +18,8 @@ export const hasRolledUp = async (instance) => await instance.psql('select count
 /* The last report of a host with another name, from just before this instance and its own PostgreSQL started. */
 export const addKilledPredecessor = (instance) => instance.psql(`insert into queen.metrics_last (host, instance, counters, taken_at, queue_defaults)
     values ('killed', '/run', '{}', pg_postmaster_start_time(), '{}')`);
+/* A statement for hold() that keeps the running hosts from showing themselves to a new one. */
+export const SILENCE_HOSTS = 'select from queen.metrics_last for update';
 export const purgeSeries = (instance, days) => instance.psql(`select queen.metrics_purge_v1(${days}, 100)`);
 
 /* As a worker reports its waiting polls. The queues' stored names and the counts are aligned. */
