@@ -97,10 +97,18 @@ export function limitTexts({ maxConcurrency, rateLimit }, leased = 'partition') 
 /** @param {unknown} error */
 export const errorText = (error) => (error instanceof Error ? brokerText(error.message) : String(error));
 
+/** A message that begins with a line break joins its exception's name, and indented JSON becomes one line, as in dlq_text_v1.
+ * @param {string} error */
+function joinedError(error) {
+    const text = error.trim().replace(/: \r?\n\s*(?!at )(?=\S)/g, ': ');
+    if (!/[[{]\r?\n/.test(text)) return text;
+    return text.replace(/:\r?\n(?=[[{]\r?\n)/g, ': ').replace(/(?<=[[{,])\r?\n[ \t]+(?!at |File ")(?=\S)|\r?\n[ \t]*(?=[\]}])/g, '');
+}
+
 /** The line that says what went wrong: the first, or the exception of a Python traceback. queenctl work may have put that first.
- * A message that begins with a line break joins its exception's name. @param {string} error */
+ * @param {string} error */
 export function errorCause(error) {
-    const text = error.trim().replace(/: \r?\n\s*(?!at )(?=\S)/g, ': '), first = text.split('\n', 1)[0].trim();
+    const text = joinedError(error), first = text.split('\n', 1)[0].trim();
     const lastFrame = text.lastIndexOf('\n  File "');
     if (lastFrame < 0 || /^(?:HTTP|exit code) \d+(?!.*Traceback)/.test(first)) return first;
     return /\n(\w.*)/.exec(text.slice(lastFrame))?.[1] ?? first;

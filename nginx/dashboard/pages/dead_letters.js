@@ -21,7 +21,7 @@ function bulkButtons(filter, suffix = '') {
 
 /** A cause with one variant is shown and selected as that reason, which has an index. Other causes may share a reason that was cut, or whose text follows on a later line.
  * @param {Api.Reason} row */
-const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100 && !/Traceback \(most|:$|^\(no reason\)$/.test(reason)) ? { reason } : { cause });
+const selector = ({ reason, cause, variants }) => (!cause || (variants === 1 && reason.length < 100 && !/Traceback \(most|[:[{]$|^\(no reason\)$/.test(reason)) ? { reason } : { cause });
 
 /** @param {Api.Reason & {filter: Filter}} row */
 function reasonCell({ reason, variants = 1, filter }) {

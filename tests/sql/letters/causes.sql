@@ -18,6 +18,13 @@ select is(queen.dlq_cause_v1(error), cause, cause) from (values
     (E'Error: \nInvalid call\n    at f (a.js:1:2)', 'Error: Invalid call'),
     (E'TypeError: \n    at f (a.js:1:2)', 'TypeError:'),
     (E'\nTraceback (most recent call last):\n  File "a.py"\nOSError: \n\nno route', 'OSError: no route'),
+    (E'Error: [\n  {\n    "code": "too_big",\n    "path": [\n      "age",\n      0\n    ]\n  }\n]\n    at f (a.js:1:2)',
+     'Error: [{"code": "too_big","path": ["age",<*>]}]'),
+    (E'{\r\n\t"error": "no stock"\r\n}', '{"error": "no stock"}'),
+    (E'Invalid order:\n{\n  "total": "missing"\n}', 'Invalid order: {"total": "missing"}'),
+    (E'HTTP 400: {\n  "field": "na', 'HTTP 400: {"field": "na'),
+    (E'Traceback (most recent call last):\n  File "a.py"\n    f({\n  File "b.py"\n    x = [\nValueError: {\n  "a": null\n}', 'ValueError: {"a": null}'),
+    (E'SyntaxError: Unexpected token {\n    at f (a.js:1:2)', 'SyntaxError: Unexpected token {'),
     (null, '(no reason)')) as v (error, cause);
 
 select * from finish();
