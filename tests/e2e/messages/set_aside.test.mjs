@@ -193,6 +193,12 @@ describe('setting aside a message that fails in the middle of its batch', () => 
         assert.deepEqual([await letters(queue), await letters(jobs)], [[['m0', ERROR]], [['job', ERROR]]]);
     });
 
+    it('is in doubt for dlq add if it comes first in its batch', async () => {
+        const { queue } = await failing('m0');
+        const { err } = await finish(c, ['dlq', 'add', queue, '--group', 'g', '--partition', 'p', '--dry-run']);
+        assert.match(err, /wrong message: the consumer may have failed the whole batch/);
+    });
+
     it('is what queenctl why suggests and dlq add does', async () => {
         const { queue } = await failing();
         assert.match((await finish(c, ['why', queue])).out, /failing: +offset 4, transaction m4\n[^]*skip it: +queenctl dlq add/);
