@@ -306,7 +306,7 @@ tags:
       ## Filters
 
       The listing, `reasons`, the purge and the replay share the filters `queue`, `consumerGroup`, `partition`, `reason`, `cause`, `from` and `to`. A reason is the first line of
-      the error's text, cut to 120 characters, or `(no reason)`. The listing's `total` is the length of the page; with `count=true` it is the number of all matches.
+      the error's text, cut to 120 characters, or `(no reason)`. Indented JSON counts as one line. The listing's `total` is the length of the page; with `count=true` it is the number of all matches.
       A page costs the same however many dead letters there are, unless it combines two of `consumerGroup`, `partition` and `reason`. `reasons` and a filtered count read every match.
       `reasons?groupBy=cause` merges errors that differ only in ids, numbers and e-mail addresses, into a `cause` such as `order <*> timed out`.
       That filter has no index: a count reads all dead letters that the other filters select.
@@ -5602,6 +5602,7 @@ paths:
       description: |
         `confined` means that the token has a `queues` claim or grants, or that `X-Queen-Scope` has reached the broker. `seesHosts` means that it may read the routes that span tenants, and `operator` that it may also change what they control.
         `authenticated` means that a token was verified, or that nginx has passed on a user or a role. `subject` is that user, or else the token's `sub`.
+        A confined caller gets `grants`: a list in the form of the claim, cut after 256 grants, with what its token and `X-Queen-Scope` both allow. The role still applies. A name of the `queues` claim also has the op `manage`.
       tags: [Status]
       x-access: any-role
       responses:
@@ -5621,6 +5622,19 @@ paths:
                   confined: {type: boolean}
                   operator: {type: boolean}
                   seesHosts: {type: boolean}
+                  grants:
+                    type: array
+                    items:
+                      type: object
+                      required: [ops]
+                      properties:
+                        queue: {type: string}
+                        kv: {type: string}
+                        timers: {type: string}
+                        partition: {type: string}
+                        group: {type: string}
+                        key: {type: string}
+                        ops: {type: array, items: {type: string, enum: [produce, consume, manage, read, write]}}
         default: {$ref: '#/components/responses/Error'}
   /metrics:
     get:

@@ -112,6 +112,38 @@ struct grant_patterns grant_allowed_values(struct grant_layers layers, struct gr
     return allowed;
 }
 
+/* Narrows *grant to what `other` allows too. False: they have nothing in common. */
+static bool grant_narrow(struct grant *grant, const struct grant *other)
+{
+    grant->ops &= other->ops;
+    for (size_t i = 0; i < GRANT_FIELDS; i++) {
+        if (pattern_covers(grant->patterns[i], other->patterns[i]))
+            grant->patterns[i] = other->patterns[i];
+        else if (!pattern_covers(other->patterns[i], grant->patterns[i]))
+            return false;
+    }
+    return grant->ops != 0 && !other->is_template;
+}
+
+struct grant_layer grant_layers_intersect(struct grant_layers layers, size_t max,
+                                          struct arena *arena)
+{
+    struct grant_layer common = {0};
+    (void)grant_add(&common, GRANTS_OF_QUEUES_CLAIM | GRANTS_OF_KV, arena);
+    for (size_t l = 0; l < layers.count; l++) {
+        struct grant_layer narrowed = {0};
+        for (size_t c = 0; c < common.count; c++) {
+            for (size_t g = 0; g < layers.list[l].count && narrowed.count < max; g++) {
+                struct grant grant = common.grants[c];
+                if (grant_narrow(&grant, &layers.list[l].grants[g]))
+                    *grant_add(&narrowed, 0, arena) = grant;
+            }
+        }
+        common = narrowed;
+    }
+    return common;
+}
+
 bool grant_layers_manage(struct grant_layers layers)
 {
     for (size_t i = 0; i < layers.count; i++)

@@ -110,6 +110,11 @@ struct grant_patterns {
 struct grant_patterns grant_allowed_values(struct grant_layers layers, struct grant_need need,
                                            enum grant_field field, struct arena *arena);
 
+/* One layer that allows what all of them allow, without templates. It is cut after `max` grants, so
+ * it serves to describe the layers, and never to check a request. */
+struct grant_layer grant_layers_intersect(struct grant_layers layers, size_t max,
+                                          struct arena *arena);
+
 /* Whether every layer admits the routes that grants do not cover, for the queues that it manages.
  */
 bool grant_layers_manage(struct grant_layers layers);

@@ -2,6 +2,7 @@
 #include "auth/grant_json.h"
 
 #include "auth/jose.h"
+#include "wire/json_tree.h"
 #include "wire/utf8.h"
 
 #include <ctype.h>
@@ -289,4 +290,41 @@ bool grant_read_header(struct slice text, struct grant_layers *layers, struct ar
     bool is_read = header_read(header, layers, arena, err);
     json_object_put(header);
     return is_read;
+}
+
+static json_object *pattern_new_text(struct grant_pattern pattern)
+{
+    struct buf text = {0};
+    buf_put_slice(&text, pattern.text);
+    if (pattern.match == MATCH_PREFIX)
+        buf_putc(&text, '*');
+    json_object *value = json_object_new_string_len(text.n > 0 ? text.p : "", (int)text.n);
+    buf_free(&text);
+    return value;
+}
+
+static json_object *grant_new_of_kind(const struct grant *grant, const struct grant_kind *kind)
+{
+    json_object *object = json_tree_new();
+    json_tree_add(object, kind->name, pattern_new_text(grant->patterns[GRANT_NAME]));
+    for (size_t i = 0; i < GRANT_FIELDS; i++)
+        if (kind->narrowed_by[i] && !grant_is_all(grant->patterns[i]))
+            json_tree_add(object, field_names[i], pattern_new_text(grant->patterns[i]));
+    json_object *ops = json_tree_add_array(object, "ops");
+    for (size_t k = 0; k < 2; k++)
+        if ((grant->ops & kind->ops[k]) != 0)
+            json_object_array_add(ops, json_object_new_string(kind->op_names[k]));
+    if ((grant->ops & GRANT_MANAGE) != 0 && kind->ops[0] == GRANT_PRODUCE)
+        json_object_array_add(ops, json_object_new_string("manage"));
+    return object;
+}
+
+json_object *grant_new_list(const struct grant_layer *layer)
+{
+    json_object *list = json_object_new_array();
+    for (size_t g = 0; g < layer->count; g++)
+        for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++)
+            if ((layer->grants[g].ops & (kinds[k].ops[0] | kinds[k].ops[1])) != 0)
+                json_object_array_add(list, grant_new_of_kind(&layer->grants[g], &kinds[k]));
+    return list;
 }

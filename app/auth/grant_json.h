@@ -1,5 +1,5 @@
-/* Reads grants as users write them, and as the header X-Queen-Scope has them. The results are in
- * the arena, and an error names the field and its rule. */
+/* Reads and writes grants as users write them, and as the header X-Queen-Scope has them. The
+ * results are in the arena, and an error names the field and its rule. */
 #ifndef AUTH_GRANT_JSON_H
 #define AUTH_GRANT_JSON_H
 
@@ -31,6 +31,9 @@ bool grant_has_kind(json_object *object);
 /* The same for an array of at most `max`, which errors call `name`. */
 [[nodiscard]] bool grant_read_list(json_object *list, const char *name, size_t max,
                                    struct grant_layer *layer, struct arena *arena, struct err *err);
+
+/* The layer as an array in the form of the claim, where GRANT_MANAGE is the op "manage". */
+json_object *grant_new_list(const struct grant_layer *layer);
 
 /* The marked form of a pattern is "*", "=NAME" or "^PREFIX". */
 [[nodiscard]] bool grant_read_marked(json_object *value, struct arena *arena,

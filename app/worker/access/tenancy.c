@@ -1,6 +1,7 @@
 /* Which tenant a request acts for, and which routes it may then call. */
 #include "worker/access/tenancy.h"
 
+#include "auth/grant_json.h"
 #include "auth/roles.h"
 #include "wire/json_tree.h"
 #include "worker/access/grant_guard.h"
@@ -156,5 +157,11 @@ void tenancy_handle_whoami(const struct route_call *c)
     json_tree_add_bool(answer, "operator",
                        tenancy_sees_hosts(c) && caller_may(caller, ACCESS_ADMIN));
     json_tree_add_bool(answer, "seesHosts", tenancy_sees_hosts(c));
+    if (tenancy_is_confined(c)) {
+        enum { MAX_GRANTS = 256 };
+        struct grant_layer allowed =
+            grant_layers_intersect(scope_layers(scope_of(c->r)), MAX_GRANTS, request_arena(c->r));
+        json_tree_add(answer, "grants", grant_new_list(&allowed));
+    }
     request_answer_json(c->r, 200, answer);
 }

@@ -255,6 +255,17 @@ describe('grants', () => {
         assert.deepEqual([confined, operator, seesHosts], [true, false, false]);
     });
 
+    it('lists in whoami what every layer allows', async () => {
+        const listed = async (claims, header) => (await (await withClaims(c, claims, header)).ok('GET', `${V1}/whoami`)).grants;
+        const grants = [{ queue: 'shop.*', group: 'mail', ops: ['produce', 'consume'] }, { kv: 'carts', key: 'a*', ops: ['read'] }];
+        assert.equal(await listed({}), undefined);
+        assert.deepEqual(await listed({ grants: [...grants, { queue: 'tel', partition: '{sub}', ops: ['produce'] }] }), grants);
+        assert.deepEqual(await listed({ queues: ['a'] }), [{ queue: 'a', ops: ['produce', 'consume', 'manage'] }, { timers: 'a', ops: ['read', 'write'] }]);
+        assert.deepEqual(await listed({ grants }, scopeHeader([wire('=shop.eu', ['produce'], { partition: '^p' }), wire('=other', ['produce'])])),
+            [{ queue: 'shop.eu', partition: 'p*', group: 'mail', ops: ['produce'] }]);
+        assert.deepEqual(await listed({ grants }, scopeHeader([])), []);
+    });
+
     it('obeys every layer of X-Queen-Scope, and the token too', async () => {
         const queue = unique();
         const header = scopeHeader([wire(`^${queue}`, ['produce'])], [wire('*', ['produce'], { partition: '=a' })]);
