@@ -12,7 +12,7 @@
 static const char dry_runs[] = " dryrun validateonly ";
 static const char absence_conditions[] = " ifnotexists ifabsent nx ";
 static const char flag_conditions[] = " ifempty ifunused ";
-static const char version_conditions[] = " ifmatch ifnonematch ifversion expectedversion ";
+static const char version_conditions[] = " ifmatch ifnonematch ifversion ";
 static const char *const selectors[] = {
     [TARGET_GROUPS] = " consumergroup consumergroups group groups leaseid ",
     [TARGET_PARTITIONS] = " partition partitions partitionname partitionid ",
@@ -182,12 +182,17 @@ static bool selects_part(struct guard *g, const char *word, struct slice name, s
     return false;
 }
 
+static bool names_version(const char *word)
+{
+    static const char prefix[] = " expected";
+    return strstr(version_conditions, word) != NULL || strncmp(word, prefix, strlen(prefix)) == 0;
+}
+
 static bool sets_condition(struct guard *g, const char *word, struct slice value)
 {
     bool is_flag =
         strstr(flag_conditions, word) != NULL || strstr(absence_conditions, word) != NULL;
-    bool is_set =
-        is_flag ? !says_no(value) : strstr(version_conditions, word) != NULL && value.n > 0;
+    bool is_set = is_flag ? !says_no(value) : names_version(word) && value.n > 0;
     return is_set && !repeats_field(g, word, value);
 }
 
@@ -208,10 +213,10 @@ static bool may_ignore(const struct input_screen *screen, struct slice name, str
                        INPUT_QUOTE(name),
                        g->rule.has_dry_run ? "for a dry run, send {\"dryRun\":true} as the body"
                                            : "this route has no dry run");
-    if (strstr(version_conditions, word) != NULL && sets_condition(g, word, value))
+    if (names_version(word) && sets_condition(g, word, value))
         return err_set(err,
-                       "%.*s is not supported here, so nothing was changed; for a pushed item, "
-                       "send expectedOffset, and for a key, send expect",
+                       "%.*s is not supported here, so nothing was changed; an item of a push or "
+                       "transaction takes expectedOffset and previousTs, and a key takes expect",
                        INPUT_QUOTE(name));
     if (sets_condition(g, word, value) || selects_part(g, word, name, value))
         return err_set(err,

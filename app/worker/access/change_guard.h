@@ -1,6 +1,6 @@
 /* Refuses input that would have narrowed a change if the route did not ignore it: a dry run, a
  * condition or a selector. It knows such input by name, and other unused input only gets a warning.
- * A name that the route knows, such as expectedOffset, follows the rule of wire/stray.h.
+ * A name that the route knows, such as uniqueKey, follows the rule of wire/stray.h.
  * The query and the body of a DELETE have the stricter delete_guard.h instead. */
 #ifndef WORKER_CHANGE_GUARD_H
 #define WORKER_CHANGE_GUARD_H

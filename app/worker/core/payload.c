@@ -3,6 +3,7 @@
 
 #include "log/cipher.h"
 #include "wire/header_name.h"
+#include "wire/hex.h"
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "worker/core/queue_list.h"
@@ -20,11 +21,17 @@ struct slice payload_keep(struct arena *arena, struct buf *bytes)
     return kept;
 }
 
+/* OpenTelemetry writes a trace id as the 32 digits of a UUID, without the hyphens. */
+static bool id_read(struct slice text, struct uuid *id)
+{
+    return text.n == 2 * sizeof id->bytes ? hex_decode(text, id->bytes) : uuid_read(text, id);
+}
+
 bool payload_read_id(struct arena *arena, const char *field, struct json_value value,
                      struct uuid *id)
 {
     struct slice text;
-    if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && uuid_read(text, id))
+    if (value.type == JSON_STRING && json_string(value, arena, &text, NULL) && id_read(text, id))
         return true;
     /* Queen MQ's PHP library and its command line pass on any traceId unchecked. */
     if (json_present(value) && !slice_is(value.raw, "\"\""))

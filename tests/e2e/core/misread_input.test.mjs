@@ -53,7 +53,8 @@ function refusals({ queue, ack }) {
         [/expected_offset.*expectedOffset/, { expected_offset: 0 }], [/haeders.*headers/, { haeders: { a: 'b' } }], [/Queue.*queue/, { Queue: 'other' }],
         [/uniqueKey/, { uniqueKey: 'k' }], [/uniqueKey/, { uniqueKey: 'k', partition: 'p' }], [/uniqueKey/, { uniqueKey: {} }],
         [/big.*8192/, { headers: { big: 'x'.repeat(9000) } }], [/headers/, { headers: 5 }], [/a b/, { headers: { 'a b': 'c' } }],
-        [/runAt.*deliverAt/, { runAt: '2100-01-01' }], [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
+        [/runAt.*deliverAt/, { runAt: '2100-01-01' }], [/expectedPreviousTs.*previousTs/, { expectedPreviousTs: '2026-01-01T00:00:00Z' }],
+        [/expected_revision/, { expected_revision: 0 }], [/flow/, { flow: 'f' }], [/deliverAt/, { deliverAt: 'undefined' }],
     ];
     const acks = [
         [/lease_id.*leaseId/, { lease_id: ZERO_UUID }], [/stauts.*status/, { stauts: 'failed' }], [/group.*consumerGroup/, { group: 'other' }],
@@ -62,7 +63,8 @@ function refusals({ queue, ack }) {
     return {
         push: [
             ...items.map(([text, more]) => [text, 'POST push', { items: [item, { ...item, ...more }] }]),
-            ...[{ delaySeconds: 60 }, { partition: 'p' }, { expectedOffset: 0 }].map((more) => [/not read here/, 'POST push', { items: [item], ...more }]),
+            ...[{ delaySeconds: 60 }, { partition: 'p' }, { uniqueKey: 'k' }].map((more) => [/not read here/, 'POST push', { items: [item], ...more }]),
+            [/an item of a push/, 'POST push', { items: [item], expectedOffset: 0 }],
             [/partition/, 'POST push?partition=p', { items: [item] }],
             ...[{ delaySeconds: 60 }, { deliverAt: '2100-01-01' }].flatMap((more) => [
                 [/not supported here/, 'POST ephemeral/push', { queue, messages: [{ payload: 1, ...more }] }],
@@ -202,6 +204,14 @@ describe('input that would be misread', () => {
         const answer = await post('push', { items: [{ queue: unique(), payload: 1, traceId: 'request-1' }] });
         assert.equal(answer.status, 201, answer.text);
         assert.match(answer.headers['queen-warning'], /traceId/);
+    });
+
+    it('is not a trace id of OpenTelemetry, which comes back as a UUID', async () => {
+        const queue = unique(), item = { queue, payload: 1, traceId: '4bf92f3577b34da6a3ce929d0e0e4736' };
+        await post('push', { items: [item] });
+        await post('transaction', { operations: [{ type: 'push', ...item }] });
+        const { messages } = (await c.queen.pop(queue, { batch: 2 })).json;
+        assert.deepEqual(messages.map(({ traceId }) => traceId), Array(2).fill('4bf92f35-77b3-4da6-a3ce-929d0e0e4736'));
     });
 
     it('is not a delay of 0 in an ack of completed', async () => {

@@ -110,7 +110,7 @@ describe('an append with expectedPartitionId', () => {
         ]) {
             assertError(await post(path, body), 400, /expected(PartitionId|Offset)/);
         }
-        assertError(await post('ephemeral/push', { queue: unique(), messages: [{ payload: 1, expectedPartitionId: id }] }), 400, /expectedPartitionId" is not supported/);
+        assertError(await post('ephemeral/push', { queue: unique(), messages: [{ payload: 1, expectedPartitionId: id }] }), 400, /expectedPartitionId is not supported/);
         assert.equal(await logOf(item.queue), 'x');
     });
 
