@@ -4,7 +4,7 @@
 
 #include "base/name_limits.h"
 #include "base/table.h"
-#include "keeper/copy_id.h"
+#include "log/copy_id.h"
 #include "log/payload_parts.h"
 #include "log/spread.h"
 #include "pg/result.h"

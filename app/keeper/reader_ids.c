@@ -1,7 +1,7 @@
 /* Only a taken id costs a search of its segment, and a claim bounds the size of that. */
 #include "keeper/reader_ids.h"
 
-#include "keeper/copy_id.h"
+#include "log/copy_id.h"
 #include "pg/result.h"
 
 enum { HOLDER_ORDINAL, HOLDER_BASE_OFFSET, HOLDER_BLOB };

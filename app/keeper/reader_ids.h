@@ -1,5 +1,5 @@
 /* The transaction ids of the copies in a batch. A copy whose id belongs to another message gets
- * ID~MESSAGEID (copy_id.h). One whose id belongs to the same message is a duplicate. It runs no
+ * ID~MESSAGEID (log/copy_id.h). One whose id belongs to the same message is a duplicate. It runs no
  * statement. */
 #ifndef KEEPER_READER_IDS_H
 #define KEEPER_READER_IDS_H

@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "pg/result.h"
+#include "worker/append/push_prepare.h"
 #include "worker/core/observe.h"
 
 PG_STATEMENT(expected_statement, "push_expected",
@@ -53,7 +54,8 @@ static bool segment_mark_repeats(struct worker *w, const struct push_conflict *c
         if (item == NULL || !slice_equal(frame.transaction_id, item->message.transaction_id))
             continue;
         item->status = PUSH_DUPLICATE;
-        item->message.id = frame.message_id;
+        if (item->link == NULL || item->link->plain_id.n == 0) /* push_links_settle() compares it */
+            item->message.id = frame.message_id;
         push_item_locate(item, offset);
         item->stamp = (struct push_stamp){conflict->partition_id, created_us};
         any = true;

@@ -4,6 +4,7 @@
 #include "log/spread.h"
 #include "worker/access/key_guard.h"
 #include "worker/access/size_guard.h"
+#include "worker/append/push_prepare.h"
 #include "worker/core/payload.h"
 #include "worker/core/queue_list.h"
 
@@ -27,7 +28,10 @@ void push_items_spread(const struct worker *w, struct request *r, struct push_it
         if (spread == 0 || (item->status != PUSH_PENDING && item->status != PUSH_DELAYED))
             continue;
         item->spread |= slice_is(item->partition, DEFAULT_PARTITION);
-        item->partition = spread_partition(arena, item->partition, spread, &item->message.hash);
+        /* A link's repeat must find the same partition, whether or not its id was extended. */
+        bool has_plain_id = item->link != NULL && item->link->plain_id.n > 0;
+        struct txn_hash hash = has_plain_id ? txn_hash_of(item->link->plain_id) : item->message.hash;
+        item->partition = spread_partition(arena, item->partition, spread, &hash);
     }
 }
 

@@ -1,23 +1,14 @@
-/* Reads the sources of links in bounded steps, and copies them into their items. */
-#include "worker/append/push_prepare.h"
+/* Copies the sources of links into their items. */
+#include "worker/append/push_link_read.h"
 
 #include "fcgi/request_input.h"
-#include "pg/result.h"
-#include "worker/core/observe.h"
+#include "log/copy_id.h"
 #include "worker/core/payload.h"
 
-#include <stdlib.h>
-
 enum {
-    STEP_LINKS = 1000,
     /* Of the body and the copies together: they may all go into one segment. */
     REQUEST_MAX_BYTES = SEGMENT_MAX_BYTES / 8 * 7,
 };
-
-PG_STATEMENT(read_statement, "link_sources",
-             "select base_offset, blob from queen.link_sources_v1($1, $2, $3, $4)", PG_UUID_ARRAY,
-             PG_TEXT_ARRAY, PG_TEXT_ARRAY, PG_INT8_ARRAY);
-enum { READ_BASE, READ_BLOB };
 
 void push_links_add(struct push_links *links, struct push_item *item, size_t index)
 {
@@ -30,7 +21,7 @@ void push_links_add(struct push_links *links, struct push_item *item, size_t ind
 }
 
 /* source: NULL if it is missing, which only a link with a payload allows. */
-static void link_complete(struct push_links *links, const struct push_link *link,
+static void link_complete(struct push_links *links, struct push_link *link,
                           const struct frame *source)
 {
     struct arena *arena = request_arena(links->r);
@@ -44,6 +35,10 @@ static void link_complete(struct push_links *links, const struct push_link *link
     if (message->transaction_id.n == 0)
         message->transaction_id =
             source != NULL ? arena_copy(arena, source->transaction_id) : link->transaction_id;
+    if (source != NULL && !link->keeps_id &&
+        slice_equal(message->transaction_id, source->transaction_id) &&
+        !copy_id_is_extended(message->transaction_id, &message->id))
+        link->plain_id = message->transaction_id;
     if (link->payload.n > 0)
         copy.content = link->payload;
     copy.attributes.producer = link->attributes.producer; /* nobody writes under another's name */
@@ -55,41 +50,7 @@ static void link_complete(struct push_links *links, const struct push_link *link
     (void)!push_item_identify(arena, link->item, NULL); /* a stored id is not refused */
 }
 
-/* The segment that was opened last. Links come in the order of its frames. */
-struct source_reader {
-    struct segment_iter it;
-    struct frame frame;
-    int64_t index; /* of `frame` */
-};
-
-/* NULL if the message is gone or damaged. */
-static const struct frame *source_read(struct source_reader *reader, struct worker *w,
-                                       const PGresult *r, int row, const struct push_link *link)
-{
-    struct err err;
-    int64_t offset = link->offset;
-    if (pg_is_null(r, row, READ_BASE))
-        return NULL;
-    int64_t base = pg_get_int8(r, row, READ_BASE);
-    if (!pg_is_null(r, row, READ_BLOB)) {
-        reader->index = -1;
-        if (!segment_open(w->unpacker, pg_get_bytes(r, row, READ_BLOB), &reader->it, &err))
-            observe_damage(w,
-                           (struct observed_segment){link->queue.n > 0 ? NULL : &link->partition_id,
-                                                     base, scope_plain_name(link->queue),
-                                                     link->partition},
-                           err.text);
-    } else if (offset - base < reader->index) { /* the same partition, by its id and then by name */
-        reader->it.at = 0;
-        reader->index = -1;
-    }
-    for (; reader->index < offset - base; reader->index++)
-        if (!segment_next(&reader->it, &reader->frame))
-            return NULL;
-    return &reader->frame;
-}
-
-static enum push_links_result link_take(struct push_links *links, const struct push_link *link,
+static enum push_links_result link_take(struct push_links *links, struct push_link *link,
                                         const struct frame *source)
 {
     bool matches = source != NULL && (link->transaction_id.n == 0 ||
@@ -116,53 +77,8 @@ static enum push_links_result link_take(struct push_links *links, const struct p
     return LINKS_TOO_LARGE;
 }
 
-static void read_build(struct pg_job *job, struct pg_params *params)
-{
-    const struct push_links *links = TABLE_OWNER(job, struct push_links, pg.job);
-    struct push_link *const *step = links->sorted + links->read;
-    size_t left = links->count - links->read, count = left < STEP_LINKS ? left : STEP_LINKS;
-    PG_ARRAY(params, PG_UUID, count, &step[i]->partition_id);
-    PG_ARRAY_IF(params, PG_TEXT, count, step[i]->queue.n > 0, step[i]->queue);
-    PG_ARRAY_IF(params, PG_TEXT, count, step[i]->queue.n > 0, step[i]->partition);
-    PG_ARRAY(params, PG_INT8, count, step[i]->offset);
-}
-
-static void read_done(struct pg_job *job, const struct pg_outcome *outcome)
-{
-    struct push_links *links = TABLE_OWNER(job, struct push_links, pg.job);
-    struct source_reader reader = {0};
-    enum push_links_result result = outcome->status == PG_DONE ? LINKS_READ : LINKS_FAILED;
-    for (int row = 0; result == LINKS_READ && row < PQntuples(outcome->result); row++) {
-        const struct push_link *link = links->sorted[links->read++];
-        result = link_take(links, link, source_read(&reader, links->w, outcome->result, row, link));
-    }
-    if (result == LINKS_READ && links->read < links->count)
-        pg_call_run(&links->pg, &read_statement, read_build, read_done);
-    else
-        links->done(links, result, outcome);
-}
-
-/* Any order of partitions will do, so names compare by their hash. */
-static int link_compare(const void *left, const void *right)
-{
-    const struct push_link *a = *(struct push_link *const *)left,
-                           *b = *(struct push_link *const *)right;
-    uint64_t a_name = table_hash(a->queue, a->partition),
-             b_name = table_hash(b->queue, b->partition);
-    int by_id = memcmp(&a->partition_id, &b->partition_id, sizeof a->partition_id);
-    if (by_id != 0)
-        return by_id;
-    if (a_name != b_name)
-        return a_name < b_name ? -1 : 1;
-    if (a->offset != b->offset)
-        return a->offset < b->offset ? -1 : 1;
-    return (a->index > b->index) - (a->index < b->index);
-}
-
 void push_links_read(struct push_links *links, struct worker *w, struct request *r,
-                     const struct pg_call *like,
-                     void (*done)(struct push_links *links, enum push_links_result result,
-                                  const struct pg_outcome *outcome))
+                     const struct pg_call *like, push_links_done *done)
 {
     links->w = w;
     links->r = r;
@@ -171,26 +87,10 @@ void push_links_read(struct push_links *links, struct worker *w, struct request 
     struct push_link **next = links->sorted;
     for (struct push_link *link = links->first; link != NULL; link = link->next)
         *next++ = link;
-    qsort(links->sorted, links->count, sizeof(struct push_link *), link_compare);
+    links->wanted = links->count;
+    links->take = link_take;
     pg_call_init(&links->pg, w->loop, like->lane, like->job.deadline_ms);
     links->pg.job.scope = like->job.scope;
     links->pg.reads = true;
-    pg_call_run(&links->pg, &read_statement, read_build, read_done);
-}
-
-void push_links_warn_dropped(const struct push_links *links, const char *noun)
-{
-    size_t dropped = 0, first = SIZE_MAX;
-    for (const struct push_link *link = links->first; link != NULL; link = link->next) {
-        if (link->item->leader == NULL && link->item->status != PUSH_DUPLICATE)
-            continue;
-        dropped++;
-        first = link->index < first ? link->index : first;
-    }
-    if (dropped > 0)
-        request_warn(links->r,
-                     "links dropped as duplicates: %zu, first %s %zu; the target partition "
-                     "already has that transactionId, so if the messages differ, link them into "
-                     "separate partitions or push them with ids of their own",
-                     dropped, noun, first);
+    push_links_read_wanted(links);
 }

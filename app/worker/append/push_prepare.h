@@ -15,7 +15,7 @@ struct push_link {
     struct push_link *next;
     struct push_item *item;
     size_t index; /* of the operation or sink, for errors */
-    /* The source. Without a queue, partition_id names its partition. */
+    /* The source, unless names_holder. Without a queue, partition_id names its partition. */
     struct uuid partition_id;
     struct slice queue, partition;
     int64_t offset;
@@ -25,6 +25,12 @@ struct push_link {
     struct slice payload; /* JSON; empty = none */
     bool keeps_id;        /* the item has its message id already */
     bool stands_for_push; /* a later push of the request has the same id and partition */
+
+    /* For push_link_id.c. */
+    struct slice plain_id; /* the source's transaction id; empty = the item's id is final */
+    const struct push_item *first_with_id; /* in the request and the partition; may be `item` */
+    bool names_holder;  /* the target has plain_id already, at the place given above */
+    struct uuid holder; /* the id of that message; nil = unknown */
 };
 
 enum push_links_result {
@@ -35,6 +41,10 @@ enum push_links_result {
     LINKS_FAILED,         /* the statement did */
 };
 
+struct push_links;
+typedef void push_links_done(struct push_links *links, enum push_links_result result,
+                             const struct pg_outcome *outcome);
+
 /* The links of one request; zero-initialised. */
 struct push_links {
     size_t count;
@@ -44,14 +54,17 @@ struct push_links {
 
     /* Private. */
     struct push_link *first;
-    struct push_link **sorted; /* by source, so that each segment is unpacked once */
-    size_t read;               /* of `sorted` */
+    struct push_link **sorted; /* those whose stored messages are being read */
+    size_t wanted, read;       /* of `sorted` */
+    bool reads_targets;        /* which the caller need not be allowed to consume */
     size_t copied;             /* bytes of the messages that have no payload of their own */
     struct worker *w;
     struct request *r;
     struct pg_call pg;
-    void (*done)(struct push_links *links, enum push_links_result result,
-                 const struct pg_outcome *outcome);
+    /* stored: NULL if the message is gone or damaged. */
+    enum push_links_result (*take)(struct push_links *links, struct push_link *link,
+                                   const struct frame *stored);
+    push_links_done *done, *settled;
 };
 
 /* Adds item->link, if the item has one. */
@@ -60,12 +73,16 @@ void push_links_add(struct push_links *links, struct push_item *item, size_t ind
 /* Completes the items of links that are not empty, with the lane, deadline and scope of `like`.
  * done() runs once. */
 void push_links_read(struct push_links *links, struct worker *w, struct request *r,
-                     const struct pg_call *like,
-                     void (*done)(struct push_links *links, enum push_links_result result,
-                                  const struct pg_outcome *outcome));
+                     const struct pg_call *like, push_links_done *done);
 
-/* After the commit: warns if links were dropped as duplicates. noun: what their index counts. */
-void push_links_warn_dropped(const struct push_links *links, const char *noun);
+/* push_items_mark_repeats(), but a link that shares its id with another message gets a new one. */
+void push_links_mark_repeats(const struct push_links *links, struct arena *arena,
+                             struct push_item *items, size_t count);
+
+/* After links were marked PUSH_DUPLICATE: those of another message than the stored one get a new
+ * id, and are pending again. False: no link needs that check. Otherwise done() runs once, with
+ * LINKS_READ or LINKS_FAILED, and the caller marks repeats again. */
+[[nodiscard]] bool push_links_settle(struct push_links *links, push_links_done *done);
 
 /* The gate holds a request until the spooled messages of its partitions are in the log, and until
  * the worker knows which queues it must refuse or spread (key_guard.h). A request waits only for
@@ -141,9 +158,9 @@ static inline bool push_key_is_held(const struct push_item *item)
     return item->key != NULL && item->key->holder != NULL && item->key->digest.n > 0;
 }
 
-/* A delayed item becomes a timer whose key is its transaction id. It is never spooled. The timer
- * keeps the partition as it was sent, so the option spread applies when it fires. Duplicates are
- * looked for in the item's own partition. */
+/* A delayed item becomes a timer whose key is its transaction id, or else its message id. It is
+ * never spooled. The timer keeps the partition as it was sent, so the option spread applies when it
+ * fires. Duplicates are looked for in the item's own partition. */
 
 /* Whether the item has a timer to store. */
 static inline bool push_item_is_delayed(const struct push_item *item)

@@ -316,6 +316,24 @@ static void cycle_answer(struct cycle *c, const PGresult *r, int row)
     request_answer(c->r, 200, NULL, (struct slice){0}, &body);
 }
 
+static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome);
+
+static void cycle_run_again(struct cycle *c)
+{
+    stream_sinks_group(&c->sinks, request_arena(c->r));
+    pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
+}
+
+static void cycle_links_settled(struct push_links *links, enum push_links_result result,
+                                const struct pg_outcome *outcome)
+{
+    struct cycle *c = TABLE_OWNER(links, struct cycle, sinks.links);
+    if (result == LINKS_READ)
+        cycle_run_again(c);
+    else
+        cycle_give_up(c, outcome);
+}
+
 static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
 {
     struct cycle *c = TABLE_OWNER(job, struct cycle, pg.job);
@@ -327,8 +345,8 @@ static void cycle_done(struct pg_job *job, const struct pg_outcome *outcome)
         if (!pg_is_null(r, row, CYCLE_ERROR) &&
             slice_is(pg_get_bytes(r, row, CYCLE_ERROR), "duplicates") &&
             stream_sinks_duplicates(&c->sinks, r)) {
-            stream_sinks_group(&c->sinks, request_arena(c->r));
-            pg_call_run(&c->pg, &cycle_statement, cycle_build, cycle_done);
+            if (!push_links_settle(&c->sinks.links, cycle_links_settled))
+                cycle_run_again(c);
             return;
         }
         cycle_answer(c, r, row);

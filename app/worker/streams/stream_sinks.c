@@ -36,7 +36,7 @@ int stream_sinks_parse(struct worker *w, struct json_value array, struct request
 
 void stream_sinks_group(struct stream_sinks *sinks, struct arena *arena)
 {
-    push_items_mark_repeats(arena, sinks->items, sinks->count);
+    push_links_mark_repeats(&sinks->links, arena, sinks->items, sinks->count);
     sinks->groups = push_items_group(arena, sinks->items, sinks->count, &sinks->segment_count);
     sinks->segments = push_groups_segments(arena, sinks->groups, sinks->segment_count);
 }
@@ -62,7 +62,6 @@ bool stream_sinks_duplicates(struct stream_sinks *sinks, const PGresult *r)
 void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const PGresult *r,
                             bool retry)
 {
-    bool stored = false;
     for (int row = 0; row < PQntuples(r) - 1; row++) {
         if (store_row_duplicates(r, row) > 0)
             continue; /* of a retry that was rolled back; the rows of the earlier try follow */
@@ -74,10 +73,7 @@ void stream_sinks_committed(struct worker *w, struct stream_sinks *sinks, const 
         if (!retry)
             (void)store_note_row(push_store(w), &sinks->segments[i], r, row);
         wake_pushed(w, s->queue, s->partition, &id, base, s->count);
-        stored = true;
     }
-    if (stored) /* a cycle that has only duplicates is taken for a repeat */
-        push_links_warn_dropped(&sinks->links, "sink");
 }
 
 void stream_sinks_write(const struct stream_sinks *sinks, struct buf *out)

@@ -45,8 +45,9 @@
  *                 earlier ones stay.
  *   hashes        An ack or a position needs hashes that were purged. Each round restores some,
  *                 and SQL searches only a limited range around each cursor.
- *   duplicates    A link is a duplicate, or a conditional push repeats a stored one. Each round
- *                 leaves out at least one more item. A pushed duplicate is refused in the end.
+ *   duplicates    The target has a link's id, or a conditional push repeats a stored one. Each
+ *                 round leaves out at least one more item, or extends a link's id, which happens
+ *                 once (push_link_id.c). A pushed duplicate is refused in the end.
  *   keyed job     The job that made a push a duplicate has started, so the push is stored. This
  *                 happens once, because the next attempt checks no keys.
  *   no room       A queue with maxSize is full, or the attempt has met a lock. The limiter decides
@@ -385,6 +386,26 @@ static void drop_duplicates(struct transaction *t)
     }
 }
 
+static void on_links_settled(struct push_links *links, enum push_links_result result,
+                             const struct pg_outcome *outcome)
+{
+    struct transaction *t = TABLE_OWNER(links, struct transaction, request.links);
+    transaction_renew_id(t);
+    if (result == LINKS_FAILED) {
+        fail(t, outcome);
+        return;
+    }
+    transaction_arrange(t);
+    drop_duplicates(t);
+}
+
+static void settle_duplicates(struct transaction *t)
+{
+    t->state = TXN_AMENDING;
+    if (!push_links_settle(&t->request.links, on_links_settled))
+        drop_duplicates(t);
+}
+
 static void on_conflict_checked(struct push_conflict_check *check,
                                 enum push_conflict_verdict verdict)
 {
@@ -394,7 +415,7 @@ static void on_conflict_checked(struct push_conflict_check *check,
     else if (verdict == CONFLICT_UNDECIDED)
         transaction_answer_timeout(t);
     else
-        drop_duplicates(t);
+        settle_duplicates(t);
 }
 
 static void check_conflict(struct transaction *t, struct slice detail)
@@ -422,7 +443,7 @@ static void on_rolled_back(struct transaction *t, struct rule rule, const PGresu
         transaction_release_keys(t);
         run(t);
     } else if (rule.action == DROP_DUPLICATES && transaction_mark_duplicates(t, detail)) {
-        drop_duplicates(t);
+        settle_duplicates(t);
     } else if (rule.action == DROP_DUPLICATES) {
         transaction_blame_duplicate(t, detail);
         transaction_diagnose(t);

@@ -22,7 +22,7 @@ void transaction_arrange(struct transaction *t)
 {
     struct txn_request *req = &t->request;
     push_items_spread(t->w, t->r, req->pushes, req->push_count);
-    push_items_mark_repeats(request_arena(t->r), req->pushes, req->push_count);
+    push_links_mark_repeats(&req->links, request_arena(t->r), req->pushes, req->push_count);
     for (const struct push_item *item = req->pushes; item < req->pushes + req->push_count; item++)
         if (item->link == NULL && item->leader != NULL && item->leader->link != NULL)
             item->leader->link->stands_for_push = true;

@@ -248,7 +248,6 @@ static void answer_committed(struct transaction *t, struct committed *c)
     WORKER_COUNT(t->w, push_messages, req->timers.pushed);
 
     buf_reserve(&body, req->entry_count * 192 + 128);
-    push_links_warn_dropped(&req->links, "operation");
     BUF_PUT_LITERAL(&body, "{\"transactionId\":");
     json_write_uuid(&body, &t->attempt.id);
     BUF_PUT_LITERAL(&body, ",\"success\":true");

@@ -1,6 +1,7 @@
--- link_sources_v1: the segments that hold the sources of links.
+-- link_sources_v1: the segments that hold the sources of links, or the messages that have their ids.
 --
--- Parameters: aligned; p_partition_ids counts where p_queues is NULL
+-- Parameters: the arrays are aligned; p_partition_ids counts where p_queues is NULL
+--             p_are_targets  the worker has checked that the caller may push to the queues
 -- Returns:    a row for each link, in order, until about 16 MiB are unpacked; always at least one.
 --             base_offset  NULL if there is no such message, or the caller may not see it
 --             blob         NULL if it is the segment that was returned last
@@ -9,7 +10,8 @@
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read)
 -- Locks:      none
 create or replace function queen.link_sources_v1(
-    p_partition_ids uuid[], p_queues text[], p_partitions text[], p_offsets bigint[]
+    p_partition_ids uuid[], p_queues text[], p_partitions text[], p_offsets bigint[],
+    p_are_targets boolean default false
 )
 returns table (base_offset bigint, blob bytea)
 language plpgsql stable
@@ -42,7 +44,7 @@ begin
                             offset 0
                         ) as p,
                         queen.log_queue_of_v1(p.id) as q
-                   where queen.scope_has_v1(q.name)
+                   where p_are_targets or queen.scope_has_v1(q.name)
                ) as id
         from (
             select x.id, x.queue, x.name,

@@ -30,9 +30,11 @@ void wake_pushed(struct worker *, struct slice, struct slice, const struct uuid 
     wakes++;
 }
 
-void push_links_warn_dropped(const struct push_links *links, const char *)
+void push_links_mark_repeats(const struct push_links *links, struct arena *arena,
+                             struct push_item *items, size_t count)
 {
     assert_null(links->first);
+    push_items_mark_repeats(arena, items, count);
 }
 
 /* The linker needs these; the tests do not reach them. */

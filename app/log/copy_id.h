@@ -1,6 +1,6 @@
-/* The transaction id of a copy in a reading queue, if its own is taken or dedupBy is "message". */
-#ifndef KEEPER_COPY_ID_H
-#define KEEPER_COPY_ID_H
+/* The transaction id of a copy whose own id is taken: of a link, or of a reading queue's match. */
+#ifndef LOG_COPY_ID_H
+#define LOG_COPY_ID_H
 
 #include "base/arena.h"
 #include "base/uuid.h"

@@ -1,5 +1,5 @@
 /* The form must not change, or a seek back would copy a message a second time. */
-#include "keeper/copy_id.h"
+#include "log/copy_id.h"
 
 #include "base/name_limits.h"
 
