@@ -68,7 +68,7 @@ info:
     | A number outside its range | `"leaseTime":-1`, `limit=0` |
     | An option without effect, set to neither its default nor 0; `retryDelay` also at its default | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
     | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
-    | A `traceId` that is no UUID, because Queen MQ's libraries send any text | `request-1` |
+    | A `traceId` that is no UUID, with or without hyphens, because Queen MQ's libraries send any text | `request-1` |
     | An ack's `result` that cannot be stored, because a refusal would repeat the job | One of over 64 KiB |
 
     Key/value routes refuse a query string instead.
@@ -88,7 +88,7 @@ info:
     | Input | Refused |
     |---|---|
     | `dryRun`, in the body or the query | By a route without a dry run. A lease extension ignores it. |
-    | A condition such as `ifNotExists` or `expectedVersion` | By every route but a lease extension. Keys take `expect`. |
+    | A condition such as `ifNotExists`, or any name that begins with `expected` | By every route but a lease extension. Keys take `expect`. |
     | `If-Match`, `If-None-Match` | By `configure`, timers, deletions and other actions, if the condition could fail. These have no entity tags, so `If-None-Match` with a tag passes, and so does `If-Match: *` where nothing is created. Keys and schedules obey them. A push or ack ignores them with a warning. |
     | A selector such as `partition`, `queue` or `until` | By a pause, seek, reset, maintenance switch or similar action that has no such field, if it could exclude something. A `configure` that pauses refuses a group or partition. |
 
@@ -1038,7 +1038,8 @@ paths:
 
         - `from` has an `offset`, and either `partitionId` or `queue` and `partition`. Both partitions default to `Default`. `consumerGroup` is allowed, but offsets are the same for every group.
         - The link's `headers` replace those of the same name. An encrypted message stays encrypted.
-        - If the target already has that `transactionId`, the result has `duplicate: true`, and the answer a warning. Unlike with a push, the transaction still commits.
+        - If the target partition stores that message within its dedup window, the result has `duplicate: true`. Unlike with a push, the transaction still commits.
+        - If another message there has its `transactionId`, or a deleted one had it, the copy gets `ID~MESSAGEID`, as in a reading queue. So does a stream's sink that links.
         - The transaction is rolled back with `source_gone` if there is no such message that the caller may see, and with `source_mismatch` if it has another `transactionId`.
 
         ## Positions
@@ -6948,7 +6949,7 @@ components:
       type: [number, 'null']
       maximum: 315360000
       description: >-
-        Makes the item a timer whose key is its transactionId. 0 or less is no delay.
+        Makes the item a timer whose key is its transactionId, or its message id if another timer of the queue has that key. 0 or less is no delay.
         QUEEN_TIMERS_MAX_HORIZON_S sets the maximum. With the id of a delivered message, the item may be stored as a postponement,
         with a Queen-Warning; see recipes/delays-and-schedules.md.
     DeliverAt: {$ref: '#/components/schemas/Time', description: 'The same with a time, within the same limit. One that has passed means now.'}

@@ -1002,9 +1002,9 @@ create table queen.log_timers (
     postpones boolean,                             -- true = a push that postpones a delivered message (functions/timers/README.md)
     primary key (queue, timer_key)
 );
+create index log_timers_by_id on log_timers (queue, hash, partition) where push_digest is not null;
 create index log_timers_due on log_timers (visible_at, updated_at, message_id);
 create index log_timers_held on log_timers (queue, deliver_at, message_id) where not isfinite(visible_at);
-create index log_timers_pushed on log_timers (queue, hash) where push_digest is not null;
 create index log_timers_queue_due on log_timers (queue, visible_at, updated_at, message_id) where visible_at is not null;
 create index log_timers_scheduled on log_timers (queue, deliver_at, message_id) where deliver_at is not null;
 create index log_timers_written on log_timers (written_by, visible_at) where written_by is not null;

@@ -91,7 +91,7 @@ static inline struct push_result push_call_result(const struct push_call *push, 
     return (struct push_result){
         .status = first != item && first->status == PUSH_QUEUED ? PUSH_DUPLICATE : first->status,
         .message = &first->message,
-        .failure = first->timer != NULL ? PUSH_KEY_TAKEN : push->failure};
+        .failure = push->failure};
 }
 
 /* For the worker's main(). */

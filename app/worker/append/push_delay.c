@@ -138,7 +138,7 @@ static bool delay_decide(struct push_item *item, const PGresult *r, int row)
         item->status = PUSH_DUPLICATE;
         item->message.id = pg_get_uuid(r, row, DELAY_FIRST_ID);
     } else if (!slice_is(status, "logged")) {
-        item->status = slice_is(status, "scheduled") ? PUSH_QUEUED : PUSH_FAILED;
+        item->status = PUSH_QUEUED;
     }
     return item->status != PUSH_DELAYED;
 }

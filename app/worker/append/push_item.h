@@ -14,12 +14,9 @@ enum push_status {
     PUSH_QUEUED,    /* committed */
     PUSH_DUPLICATE, /* message.id is the original's; all zero when its segment is gone */
     PUSH_BUFFERED,  /* durable in the spool */
-    PUSH_FAILED,    /* stored nowhere; the call's failure says why, or else PUSH_KEY_TAKEN */
+    PUSH_FAILED,    /* stored nowhere; the call's failure says why */
     PUSH_UNKNOWN,   /* the deadline passed before it could be settled whether it is stored */
 };
-
-#define PUSH_KEY_TAKEN                                                                             \
-    "transactionId is the key of a waiting timer for another partition or message"
 
 struct push_call;
 struct push_link;

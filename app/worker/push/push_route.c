@@ -148,11 +148,10 @@ static void push_answer_results(const struct push_call *push, bool counts_only)
         push_write_items(&body, push);
     if (push->tally[PUSH_DUPLICATE] > 0)
         flow_warn_duplicates(push->r, push->items, push->count);
-    bool failed = push->tally[PUSH_FAILED] > 0, only_keys_taken = push->failure[0] == '\0';
-    int status = push->maintenance && failed && !only_keys_taken ? 500 : 201;
+    bool failed = push->tally[PUSH_FAILED] > 0;
+    int status = push->maintenance && failed ? 500 : 201;
     if (failed)
-        observe_failure(push->r, status,
-                        slice_of(only_keys_taken ? PUSH_KEY_TAKEN : push->failure));
+        observe_failure(push->r, status, slice_of(push->failure));
     request_answer(push->r, status, NULL, (struct slice){0}, &body);
 }
 

@@ -129,10 +129,10 @@ bool transaction_blame_repeat(struct transaction *t)
 static bool delayed_refusal(const struct transaction *t, struct slice detail,
                             struct txn_refusal *refusal)
 {
-    struct json_value whole, timer, status;
-    const struct json_field fields[] = {{"timer", &timer}, {"status", &status}};
+    struct json_value whole, timer;
     int64_t place;
-    if (!json_validate(detail, &whole, NULL) || !json_pick(whole, fields, 2, NULL) ||
+    if (!json_validate(detail, &whole, NULL) ||
+        !json_pick(whole, &(struct json_field){"timer", &timer}, 1, NULL) ||
         !json_int64(timer, &place))
         return false;
     if (place < 0 || (size_t)place >= t->request.timers.count)
@@ -142,16 +142,10 @@ static bool delayed_refusal(const struct transaction *t, struct slice detail,
     while (item < t->request.pushes + t->request.push_count &&
            !uuid_equal(&item->message.id, &op->message_id))
         item++;
-    if (slice_is(status.raw, "\"taken\"")) {
-        refusal->reason = "timer_key_taken";
-        (void)err_set(&refusal->text, "operation %zu: " PUSH_KEY_TAKEN,
-                      transaction_entry_of(t, item));
-    } else {
-        (void)err_set(&refusal->text,
-                      "operation %zu: duplicate: a delayed item with this transactionId was "
-                      "pushed already",
-                      transaction_entry_of(t, item));
-    }
+    (void)err_set(&refusal->text,
+                  "operation %zu: duplicate: a delayed item with this transactionId was "
+                  "pushed already",
+                  transaction_entry_of(t, item));
     return true;
 }
 

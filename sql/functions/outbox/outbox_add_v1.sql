@@ -83,24 +83,13 @@ begin
         coalesce(nullif(p_transaction_id, ''), c_id::text),
         case when c_deliver_at is null then 1024 else 512 end);
 
-    -- 2. A row with a time becomes a timer. Check that timers are on, and that no other message
-    --    has its key.
+    -- 2. A row with a time becomes a timer. Check that timers are on.
     if c_deliver_at is not null then
         if not queen.switch_is_on_v1('timers_schedule_enabled') then
             raise exception 'timers_disabled: scheduling of timers is switched off'
                 using errcode = 'QS001';
         end if;
         v_digest := queen.push_digest_v1(v_partition, v_transaction_id);
-        perform
-        from queen.log_timers timer
-        where timer.queue = v_queue
-          and timer.timer_key = v_transaction_id
-          and timer.push_digest is distinct from v_digest;
-        if found then
-            raise exception '% "%" is the key of a waiting timer for another partition or message',
-                c_id_field, v_transaction_id
-                using errcode = '22023';
-        end if;
 
         -- 3. Note whether a consumer holds the original now. One that postpones its job may ack
         --    before the keeper reads this row.

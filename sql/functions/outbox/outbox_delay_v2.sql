@@ -10,7 +10,7 @@
 --             wait_ms  until the first timer is due
 -- Algorithm:  one batch has the first row of each transaction id, and so takes all their locks.
 --             Repeats follow in further batches. A held job keeps its time, which is its turn.
--- Tables:     outbox (delete), those of outbox_timers_push_v1, log_push_multi_v1,
+-- Tables:     outbox (delete), those of log_timers_push_v1, log_push_multi_v1,
 --             push_repeats_settle_v1 and job_keys_merge_v1
 -- Locks, in order: outbox FOR UPDATE ascending by id, log_timers ascending by (queue, timer_key),
 --             those of queues_take_delays_v1, log_push_multi_v1 and job_keys_merge_v1
@@ -102,7 +102,7 @@ begin
         order by timer.batch
     loop
         v_first := least(v_first, v_batch.first_at);
-        perform queen.outbox_timers_push_v1(v_batch.pushes, v_batch.pushed_at);
+        perform queen.log_timers_push_v1(v_batch.pushes, v_batch.pushed_at);
     end loop;
 
     -- 4. Delete the rows. If there were none, another call has moved them.

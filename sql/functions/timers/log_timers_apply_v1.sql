@@ -16,7 +16,7 @@
 --             p_granted     for each operation, the partitions in which it may replace or cancel a
 --                           timer, as of grant_covers_v1
 -- Returns:    per operation its ordinal (1-based), status (scheduled, rescheduled, cancelled, absent,
---             too_late), deliver_at and the transaction id of the timer. A push is scheduled, taken, or a duplicate
+--             too_late), deliver_at and the transaction id of the timer. A push is scheduled, or a duplicate
 --             whose txn has the 16 bytes of the first message's id.
 -- Raises:     22023 on misaligned arrays, an unknown operation, a timer named twice but by pushes, a flow outside
 --             a job queue or with a partition; QS001
@@ -115,9 +115,7 @@ begin
             for i in 1 .. cardinality(v_pushes) loop
                 ordinal := v_order[turn - cardinality(v_pushes) + i];
                 deliver_at := v_pushes[i].deliver_at;
-                status := case when v_firsts[i] = v_pushes[i].message_id then 'scheduled'
-                               when v_firsts[i] is null then 'taken'
-                               else 'duplicate' end;
+                status := case when v_firsts[i] = v_pushes[i].message_id then 'scheduled' else 'duplicate' end;
                 txn := case when status = 'duplicate' then uuid_send(v_firsts[i]) end;
                 return next;
             end loop;

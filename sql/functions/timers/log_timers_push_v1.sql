@@ -6,12 +6,11 @@
 --             p_pushed_at  as of flow_jobs_add_v1
 --             p_are_jobs   as of push_timers_insert_v1
 -- Returns:    for each push: its message_id if this call or an earlier try has stored it; the id of
---             the message that it repeats; NULL if a timer for another partition, or one that was
---             not pushed, has the key
+--             the message that it repeats
 -- Algorithm:  the insert waits for a fire of a key, and locks a timer that stays. So the look-ups
 --             that follow it find the original either in log_timers or in push_receipts.
---             A job that waits beside another with its transaction id gets its message id as its
---             key.
+--             A push whose key belongs to another message gets its message id as its key. The timer
+--             with the first key stays locked, so pushes with one transaction id take turns.
 -- Tables:     log_timers (read, insert, delete), those of the functions called
 -- Locks, in order: the log_timers rows, those of flow_jobs_add_v1
 create or replace function queen.log_timers_push_v1(
@@ -31,7 +30,10 @@ declare
     v_beside queen.timer_push[];
     v_results uuid[] := v_stored;
 begin
-    select array_agg((select o.message_id from queen.push_fired_original_v1(u.push, c_now) as o)),
+    -- Both look-ups share a snapshot, so an original that fires meanwhile is found by one.
+    select array_agg(coalesce(
+               (select o.message_id from queen.push_fired_original_v1(u.push, c_now) as o),
+               (select o.message_id from queen.push_waiting_original_v1(u.push) as o))),
            bool_or((u.push).flow is not null)
     into v_originals, v_has_flows
     from (select unnest(p_pushes) as push) as u;
@@ -65,6 +67,18 @@ begin
         into v_results, v_stored
         from queen.push_timers_settle_v1(p_pushes, v_originals, p_inserted => v_stored) as s;
     end if;
+
+    v_beside := null;
+    foreach v_index in array array_positions(v_results, null) loop
+        v_results[v_index] := p_pushes[v_index].message_id;
+        p_pushes[v_index].key := p_pushes[v_index].message_id;
+        v_beside := v_beside || p_pushes[v_index];
+    end loop;
+    if v_beside is not null then
+        v_stored := v_stored || queen.push_timers_insert_v1(
+            v_beside, p_receipt_by_key => false, p_are_jobs => p_are_jobs);
+    end if;
+
     if v_has_flows and v_stored <> '{}' then
         perform queen.flow_jobs_add_v1(p_pushes, v_stored, p_pushed_at);
     end if;

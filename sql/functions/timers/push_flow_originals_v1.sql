@@ -6,7 +6,7 @@
 -- Algorithm:  as for a plain push, nothing is a duplicate without a dedup window, a delayed job
 --             counts while it waits, and an undelayed one within the window. An earlier try of the
 --             same push always counts.
---             The range and its order select the index log_timers_pushed.
+--             The range and its order select the index log_timers_by_id.
 -- Tables:     queues, log_timers, flow_jobs, push_receipts (read)
 -- Locks:      the caller holds the timers that have the ids as their keys
 create or replace function queen.push_flow_originals_v1(

@@ -3,8 +3,10 @@
 --
 -- Parameters: p_originals  for each push, the id of a message that it is known to repeat, or NULL
 --             p_inserted   the message ids of the new timers
--- Returns:    results  as of log_timers_push_v1; stored  those of p_inserted that stay
--- Algorithm:  a condition on push_digest would admit the index log_timers_pushed, and read all
+-- Returns:    results  as of log_timers_push_v1, but NULL if the timer of another message has the
+--                 key
+--             stored   those of p_inserted that stay
+-- Algorithm:  a condition on push_digest would admit the index log_timers_by_id, and read all
 --             timers of the queue.
 -- Tables:     log_timers (read, delete)
 -- Locks:      the caller holds the timers

@@ -136,12 +136,9 @@ begin
                            'deliverUs', (extract(epoch from timer.deliver_at) * 1000000)::bigint)
                        order by timer.ordinal),
                    jsonb_agg(
-                       jsonb_build_object(
-                           'timer', timer.ordinal - 1,
-                           'status', timer.status,
-                           'all', '[]'::jsonb)
+                       jsonb_build_object('timer', timer.ordinal - 1, 'all', '[]'::jsonb)
                        order by timer.ordinal)
-                       filter (where timer.status in ('duplicate', 'taken')) -> 0
+                       filter (where timer.status = 'duplicate') -> 0
             into v_timers, v_again
             from queen.log_timers_apply_v1(
                 p_timers.ops, p_timers.queues, p_timers.keys, p_timers.partitions,

@@ -245,9 +245,19 @@ describe('grants', () => {
 
     it("does not let a delayed push replace another partition's", async () => {
         const queue = unique(), item = { queue, transactionId: 'same', delaySeconds: 3600 };
-        for (const [partition, status] of [['a', 'queued'], ['b', 'failed']])
-            assert.equal((await (await granted({ queue, partition, ops: ['produce'] })).push({ ...item, partition })).json[0].status, status);
-        assert.deepEqual((await admin.ok('GET', `${V1}/timers/${queue}`)).rows.map((row) => row.partition), ['a']);
+        for (const partition of ['a', 'b'])
+            assert.equal((await (await granted({ queue, partition, ops: ['produce'] })).push({ ...item, partition })).json[0].status, 'queued');
+        assert.deepEqual((await admin.ok('GET', `${V1}/timers/${queue}`)).rows.map((row) => row.partition).sort(), ['a', 'b']);
+    });
+
+    it('recognises the repeat of a link into a queue that the token may not consume', async () => {
+        const queue = unique(), target = unique();
+        await admin.push({ queue, transactionId: 'paid' });
+        const token = await granted({ queue, ops: ['consume'] }, { queue: target, ops: ['produce'] });
+        for (const duplicate of [undefined, true]) {
+            const { results } = await token.ok('POST', `${V1}/transaction`, { operations: [{ type: 'link', queue: target, from: { queue, offset: 0 } }] });
+            assert.deepEqual([results[0].transactionId, results[0].duplicate], ['paid', duplicate]);
+        }
     });
 
     it('tells whoami that X-Queen-Scope confines the request', async () => {

@@ -118,14 +118,32 @@ describe('delayed pushes', () => {
         assert.deepEqual([statuses(await repeat), await waiting(queue)], [['duplicate'], 0]);
     });
 
-    it('a key that another timer has fails only that item', async () => {
-        const queue = unique();
+    it('waits under its message id if another timer has its key, and stays a duplicate there', async () => {
+        const queue = unique(), inP = item(queue, 'a', { ...HOUR, partition: 'p' });
         await c.queen.post('/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'set', data: 1, ...HOUR }]);
-        const results = await push(item(queue, 'a'), item(queue, 'a', { ...HOUR, partition: 'p' }), item(queue, 'set'), item(queue, 'b'));
-        assert.deepEqual(statuses(results), ['queued', 'failed', 'failed', 'queued']);
-        assert.match(results[1].error, /key of a waiting timer/);
-        assert.equal((await timer(queue, 'a')).partition, 'Default');
-        assert.equal((await transact([item(queue, 'set')])).reason, 'timer_key_taken');
+        const results = await push(item(queue, 'a'), inP, item(queue, 'set'));
+        assert.deepEqual(statuses(results), ['queued', 'queued', 'queued']);
+        assert.equal((await transact([item(queue, 'a', { ...HOUR, partition: 'q' })])).success, true);
+        assert.deepEqual([(await timer(queue, 'a')).partition, (await timer(queue, results[1].message_id)).partition], ['Default', 'p']);
+
+        async function assertRepeatsAreDuplicates() {
+            const repeats = [...await push(inP), ...await push({ ...inP, delaySeconds: undefined }), ...await push(item(queue, 'set'))];
+            assert.deepEqual(repeats.map((one) => [one.status, one.message_id]), [1, 1, 2].map((i) => ['duplicate', results[i].message_id]));
+            assert.equal((await transact([inP])).reason, 'duplicate');
+        }
+        await assertRepeatsAreDuplicates();
+        for (const key of ['a', 'set']) await c.queen.request('DELETE', `/api/v1/timers/${queue}/${key}`);
+        await assertRepeatsAreDuplicates();
+        assert.equal(await waiting(queue), 3);
+
+        await makeTimersDue(c.instance, queue);
+        await until(async () => {
+            await fireTimers(c.instance);
+            return await waiting(queue) === 0;
+        }, 'the timers fire');
+        await assertRepeatsAreDuplicates();
+        const { messages } = (await c.queen.pop(queue, { batch: 10, partitions: 10 })).json;
+        assert.deepEqual(messages.map((m) => `${m.partition} ${m.transactionId}`).sort(), ['Default set', 'p a', 'q a']);
     });
 
     it('stays a duplicate after its timer was replaced', async () => {
@@ -302,12 +320,12 @@ describe('delayed pushes', () => {
             ${call('now', '0')}, ${call('late', '1')}, ${call('late', '3600', "'p'")}, ${call('late', '3600', "'p'")}`);
         await until(async () => await waiting(queue) === 2 && await outboxIsEmpty(c.instance), 'the early one fires');
         assert.equal((await timer(queue, 'late')).messageId, ids.split('|')[0]);
-        await sql(`select ${call('soon', '0.01')}`);
+        await sql(`select ${call('soon', '0.01')}, ${call('late', '3600', "'q'")}`);
         await drained();
-        assert.deepEqual((await storedTimers(c.instance, queue)).map(({ partition }) => partition), ['Default', 'p']);
+        assert.deepEqual((await storedTimers(c.instance, queue)).map(({ partition }) => partition).sort(), ['Default', 'p', 'q']);
         assert.deepEqual((await c.queen.pop(queue, { batch: 10 })).json.messages.map((m) => m.transactionId).sort(), ['now', 'soon']);
         for (const [text, error] of [
-            [call('late', '1', "'other'"), /key of a waiting timer/], [call('x', '1, now()'), /not both/],
+            [call('x', '1, now()'), /not both/],
             [call('x', "'NaN'"), /delay_seconds: the limit/], [call('x', "null, 'infinity'"), /deliver_at: the limit/],
             [call('x'.repeat(513), '1'), /transaction_id has 513 bytes/],
         ]) await assert.rejects(sql(`select ${text}`), error);

@@ -29,4 +29,19 @@ select 'truncate queen.log_timers', format('do $$ begin perform pg_temp.delay(%s
 from unnest('{0,1,20}'::int[]) as timers,
      unnest('{discard plans,vacuum queen.log_timers,vacuum analyze queen.log_timers}'::text[]) as upkeep \gexec
 
+-- The rows that a push and its repeat read, on average, if so many partitions wait for the same id.
+create function pg_temp.shared_reads(p_count int) returns numeric language plpgsql as $$
+declare
+    v_before numeric := pg_temp.rows_read();
+begin
+    for attempt in 1 .. 2 loop
+        assert (select bool_and(status = (array['scheduled', 'duplicate'])[attempt])
+                from generate_series(1, p_count) as n,
+                     queen.log_timers_apply_v1('{push}', array['shared' || p_count], '{id}', array[n::text], '{3600000000}',
+                                               '{id}', array[gen_random_uuid()], array[pg_temp.hash('id')], '{x}', null));
+    end loop;
+    return (pg_temp.rows_read() - v_before) / p_count;
+end $$;
+select cmp_ok(pg_temp.shared_reads(n), '<=', 8.0, n || ' partitions with one id') from unnest(array[20, 200]) as n;
+
 select * from finish();
