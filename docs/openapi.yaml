@@ -2391,6 +2391,10 @@ paths:
                         partition: {type: string}
                         deliverAt: {type: string, format: date-time}
                         lastError: {type: [string, 'null']}
+                        transactionId: {type: [string, 'null'], description: 'Only a retry has this and the next three. It is null if the message is unreadable, or the page has read 16 MiB of messages.'}
+                        consumerGroup: {type: [string, 'null']}
+                        partitionId: {type: string, format: uuid}
+                        offset: {type: integer, format: int64}
                   more: {type: boolean}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/resources/queues/{queue}/leases:
@@ -3815,6 +3819,7 @@ paths:
         - $ref: '#/components/parameters/consumerGroup'
         - $ref: '#/components/parameters/partition'
         - {name: offset, in: query, description: The offset of the job., schema: {$ref: '#/components/schemas/JobOffset'}}
+        - {name: createdAt, in: query, description: 'Instead of offset, and not with wait.', schema: {$ref: '#/components/schemas/JobCreatedAt'}}
         - {name: cancelledId, in: query, description: Instead of offset., schema: {$ref: '#/components/schemas/CancelledId'}}
         - {name: wait, in: query, description: 'Answer once the job is completed, dead or cancelled, or at the timeout. The job need not exist yet.', schema: {type: boolean, default: false}}
         - $ref: '#/components/parameters/timeout'
@@ -3831,7 +3836,7 @@ paths:
       summary: Cancel a job
       description: >-
         A job that waits for a delay of its own is cancelled for all groups, and any other for one. A completed or dead job gets 409 with its state,
-        and so does a running one without the field running. Without an offset, the other waiting jobs with this id in the partition are cancelled too.
+        and so does a running one without the field running.
       tags: [Jobs]
       x-access: read-write
       parameters:
@@ -7377,6 +7382,7 @@ components:
         waitsFor: {type: string, enum: [place, jobs, failure], description: 'Only for a held job. With failure, it stays held until the failed jobs have completed, or you run or cancel it.'}
         inCooldown: {type: boolean, description: Present if the place that it waits for is taken only by a cooldown.}
     PausedBy: {type: string, enum: [queue, group], description: Present for waiting jobs while their queue or group is paused.}
+    JobCreatedAt: {type: string, format: date-time, description: 'The createdAt of a job without an offset. It selects that job among those with its id, also just after it has become ready.'}
     CancelledId: {type: string, format: uuid, description: 'Of a job that was cancelled before it had an offset. It selects that job, also after its id was used again.'}
     FlowState: {type: string, enum: [scheduled, held, open, failed]}
     HeldCount: {type: integer, description: 'Jobs that wait for their flow key, up to 10,000. Absent if there are none. No other count includes them.'}
@@ -7484,6 +7490,7 @@ components:
         consumerGroup: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         offset: {$ref: '#/components/schemas/JobOffset'}
+        createdAt: {$ref: '#/components/schemas/JobCreatedAt'}
     JobCancel:
       type: object
       additionalProperties: false
@@ -7492,6 +7499,7 @@ components:
         consumerGroup: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         offset: {$ref: '#/components/schemas/JobOffset'}
+        createdAt: {$ref: '#/components/schemas/JobCreatedAt'}
     JobMove:
       type: object
       additionalProperties: false
@@ -7503,6 +7511,7 @@ components:
         consumerGroup: {$ref: '#/components/schemas/Name'}
         partition: {$ref: '#/components/schemas/Name'}
         offset: {$ref: '#/components/schemas/JobOffset'}
+        createdAt: {$ref: '#/components/schemas/JobCreatedAt'}
     JobChange:
       type: object
       required: [success, queue, consumerGroup, transactionId, state, changed]

@@ -170,7 +170,7 @@ static const struct command commands[] = {
      "List, show, run or cancel the jobs of a job queue.\n"
      "STATE is scheduled, held, ready, running, retrying, completed, dead or cancelled.\n"
      "list takes --partition NAME. show includes the history, result and progress.\n"
-     "show --cancelled-id UUID selects a cancelled job whose id was used again.\n"
+     "--offset, --created-at or show --cancelled-id selects one of several jobs with an id.\n"
      "cancel --running also ends a job that is running.\n"
      "In a command of queenctl work, jobs progress VALUE reports a percentage, JSON or text.\n"
      "run makes a scheduled, held or retrying job ready now, and replays a dead one.\n"

@@ -151,7 +151,10 @@ declare namespace Api {
     interface LeaseEnd extends Effects { ended: boolean; exhausted?: { outcome: 'dead_letter' | 'dropped'; certain: boolean } }
     interface Effects { skipped: number; redelivered: number }
     interface SeekPlan extends Effects { partitions: number; leases: number; targetOffset?: number }
-    interface Timer { queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null }
+    interface Timer {
+        queue: string; timerKey: string; partition: string; deliverAt: string; lastError: string | null;
+        transactionId?: string | null; consumerGroup?: string | null; partitionId?: string; offset?: number;
+    }
     interface Entry { key: string; value: unknown; version: number; expiresAt: string | null; updatedAt: string; expired: boolean }
     interface Host {
         maintenance: { push: boolean; pop: boolean }; spoolEnabled?: boolean; counters: Record<string, number>;

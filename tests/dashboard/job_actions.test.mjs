@@ -50,6 +50,19 @@ describe('dashboard on waiting jobs', () => {
         }
     });
 
+    for (const other of ['retrying', 'running']) {
+        it(`cancels only the scheduled job of an id that is also ${other}, and keeps showing it`, async () => {
+            const queue = await jobQueue(c.queen, ['a'], { dedupWindowSeconds: 0 }), first = await c.queen.take(queue, ['a']);
+            if (other === 'retrying') await first.ack([['a', 'failed']], { delaySeconds: HOUR });
+            await schedule(queue, 'second');
+            await ui.visit('job', { queue, transactionId: 'a' });
+            await ui.press('Cancel');
+            await ui.confirm('Cancel 1 job?', 'Cancel 1 job', 'Cancelled 1 job');
+            await until(async () => (await column('State'))[0] !== 'scheduled', 'the page has changed');
+            assert.deepEqual([await column('State'), (await job(queue, 'a')).state], [['cancelled'], other]);
+        });
+    }
+
     it('moves a job to a local time', async () => {
         const queue = await jobQueue(c.queen, []), day = new Date(Date.now() + 48 * HOUR * 1000).toISOString().slice(0, 10);
         await schedule(queue, 'first');
@@ -74,8 +87,13 @@ describe('dashboard on waiting jobs', () => {
         await ui.visit('timers', { queue });
         assert.deepEqual(await column('Key'), ['a']);
         await ui.page.getByLabel('Retries').selectOption('Listed');
-        await ui.sees('Retry of offset 0');
+        await ui.sees('Retry of b');
         assert.deepEqual(await column('Last error'), ['–', 'Error: not equal']);
+        await c.queen.pushItems([{ queue, transactionId: 'b', payload: 1, delaySeconds: HOUR }]);
+        await ui.follow('b');
+        await ui.sees('Job of');
+        await ui.loaded();
+        assert.deepEqual(await column('State'), ['retrying']);
     });
 
     it('keeps errors apart that begin with a line break', async () => {

@@ -48,11 +48,13 @@ describe('a task with former names', () => {
         assert.deepEqual([await task.get('unknown'), await task.cancel('unknown')], [null, false]);
     });
 
-    it('cancels the jobs that have one id under both names', async () => {
+    it('cancels one job at a time of an id that both names have', async () => {
         const { old, task } = rename();
         for (const each of [old, task]) await each.add(1, { id: 'order-7', ...LATER });
-        assert.equal(await task.cancel('order-7'), true);
-        assert.equal((await task.counts()).scheduled, 0);
+        for (const left of [1, 0]) {
+            assert.equal(await task.cancel('order-7'), true);
+            assert.equal((await task.counts()).scheduled, left);
+        }
     });
 
     it('lists, counts, pauses and clears all its queues', async () => {

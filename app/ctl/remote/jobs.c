@@ -274,6 +274,8 @@ static bool jobs_change_state(struct client *client, const struct options *given
         return client_wrong_usage(client, "give either job ids or --state");
     if (options->value[OPT_PARTITION] != NULL || options->value[OPT_OFFSET] != NULL)
         return client_wrong_usage(client, "--partition and --offset need a job id");
+    if (options->value[OPT_CREATED_AT] != NULL)
+        return client_wrong_usage(client, "--created-at needs a job id");
     if (options->value[OPT_RUNNING])
         return client_wrong_usage(client, "--running needs a job id");
     client_path(client, "jobs/:?action=:", options->queue, action);

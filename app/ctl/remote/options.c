@@ -25,7 +25,7 @@
 #define KEYWORD_OPTIONS                                                                            \
     (OPT(FROM) | OPT(TO) | OPT(AT) | OPT(SORT) | OPT(STATE) | OPT(BY) | OPT(CRON) |                \
      OPT(TIMEZONE) | OPT(OVERLAP) | OPT(DEAD_ON) | OPT(LATER_ON) | OPT(FLOW_AFTER) |               \
-     OPT(FLOW_COOLDOWN) | OPT(CANCELLED_ID))
+     OPT(FLOW_COOLDOWN) | OPT(CANCELLED_ID) | OPT(CREATED_AT))
 #define SETTING_OPTIONS (OPT(URL) | OPT(TOKEN) | OPT(TENANT) | OPT(POST))
 #define NAME_OPTIONS                                                                               \
     (OPT(GROUP) | OPT(PARTITION) | OPT(ID_PREFIX) | OPT(TRANSACTION_ID) | OPT(UNIQUE_KEY) |        \
@@ -105,6 +105,7 @@ static const struct {
     [OPT_FLOW_AFTER] = {.name = "after"},
     [OPT_FLOW_STRICT] = {"strict", .flag = true}, /* has no effect */
     [OPT_CANCELLED_ID] = {"cancelled-id", .parameter = "cancelledId"},
+    [OPT_CREATED_AT] = {"created-at", .parameter = "createdAt"},
     [OPT_RETRIES] = {"retries", .flag = true},
     [OPT_FORCE] = {"force", .flag = true},
     [OPT_BEFORE_OFFSET] = {"before-offset", .max = (INT64_C(1) << 53) - 1},

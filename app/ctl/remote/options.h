@@ -75,6 +75,7 @@ enum option_id {
     OPT_BEFORE_OFFSET,
     OPT_ALL_GROUPS,
     OPT_CANCELLED_ID,
+    OPT_CREATED_AT,
     OPT_RETRIES,
     OPT_SUB,
     OPT_TTL,

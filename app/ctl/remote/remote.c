@@ -19,7 +19,7 @@
 #define CHANGE   (OPT(DRY_RUN) | OPT(YES))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
-#define JOB      (CURSOR | OPT(OFFSET))
+#define JOB      (CURSOR | OPT(OFFSET) | OPT(CREATED_AT))
 #define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
 /* resume never asks, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
@@ -97,7 +97,11 @@ static const struct remote {
     {"jobs",
      "move",
      command_jobs_move,
-     {0, OPTIONS_ANY_NUMBER, JOBS | OPT(PARTITION) | OPT(OFFSET), 0, {OPT(DELAY) | OPT(AT)}}},
+     {0,
+      OPTIONS_ANY_NUMBER,
+      JOB | OPT(STATE) | OPT(LIMIT) | OPT(AFTER),
+      0,
+      {OPT(DELAY) | OPT(AT)}}},
     {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0, {OPT(PARTITION)}}},
     /* Any other word is a queue. */
     {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},

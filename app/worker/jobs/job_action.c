@@ -26,12 +26,6 @@ PG_STATEMENT(move_statement, "job_move",
              PG_TEXT, PG_TEXT, PG_UUID, PG_INT8, PG_INT8, PG_INT8);
 enum { MOVE_CHANGED, MOVE_STATE };
 
-PG_STATEMENT(copies_statement, "job_copies_cancel",
-             "select changed, scan_id, scan_from, scan_below"
-             " from queen.job_copies_cancel_v1($1, nullif($2, ''), $3, $4, nullif($5, -1), $6)",
-             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_BOOL);
-enum { COPIES_CHANGED, COPIES_SCAN_ID, COPIES_SCAN_FROM, COPIES_SCAN_BELOW };
-
 struct job_action {
     struct job_find find;
     bool cancel, move;       /* else run */
@@ -44,10 +38,7 @@ struct job_action {
     /* Its address, once it is in the log. */
     struct uuid partition_id;
     int64_t offset;
-    struct slice partition; /* its name */
-    int64_t cancelled;      /* copies of its id, itself included */
-    int64_t copy_found;     /* the offset of one whose hash is purged, or -1 */
-    bool letter_missed;     /* a replay has found no dead letter with a payload */
+    bool letter_missed; /* a replay has found no dead letter with a payload */
 };
 
 static int action_answer(struct job_action *action, struct slice state, bool changed,
@@ -97,56 +88,6 @@ static int action_replay(struct job_action *action, struct buf *body)
     return 0;
 }
 
-static void copies_build(struct pg_job *job, struct pg_params *params)
-{
-    const struct job_action *action = TABLE_OWNER(job, struct job_action, find.call.admin.pg.job);
-    struct txn_hash hash = txn_hash_of(action->find.transaction_id);
-    pg_param_uuid(params, &action->find.call.queue_id);
-    pg_param_text(params, action->find.call.asked_group);
-    pg_param_bytea(params, (struct slice){(const char *)hash.bytes, TXN_HASH_SIZE});
-    pg_param_text(params, action->partition);
-    pg_param_int8(params, action->copy_found);
-    pg_param_bool(params, action->running);
-}
-
-static int copies_render(struct admin_call *admin, const PGresult *r, struct buf *body);
-
-static int copies_scanned(struct job_call *call, bool found, struct buf *body)
-{
-    struct job_action *action = TABLE_OWNER(call, struct job_action, find.call);
-    if (found) {
-        action->copy_found = action->find.scan.below;
-        admin_call_next(&call->admin, &copies_statement, copies_build, copies_render);
-        return 0;
-    }
-    if (job_scan_gave_up(&action->find.scan))
-        request_warn(call->admin.r, "the oldest jobs were not searched for copies of this id");
-    audit_done(call->admin.audit, 0);
-    return action_answer(action, SLICE_LITERAL("cancelled"), action->cancelled > 0, body);
-}
-
-static int copies_render(struct admin_call *admin, const PGresult *r, struct buf *body)
-{
-    struct job_action *action = TABLE_OWNER(admin, struct job_action, find.call.admin);
-    struct job_find *find = &action->find;
-    if (pg_is_null(r, 0, COPIES_CHANGED)) {
-        job_call_resolve(admin);
-        return 0;
-    }
-    action->cancelled += pg_get_int8(r, 0, COPIES_CHANGED);
-    audit_step(admin->audit, pg_get_int8(r, 0, COPIES_CHANGED));
-    if (!pg_is_null(r, 0, COPIES_SCAN_ID))
-        find->scan = (struct job_scan){.transaction_id = find->transaction_id,
-                                       .partition = pg_get_uuid(r, 0, COPIES_SCAN_ID),
-                                       .from = pg_get_int8(r, 0, COPIES_SCAN_FROM),
-                                       .below = pg_get_int8(r, 0, COPIES_SCAN_BELOW),
-                                       .done = copies_scanned};
-    else if (action->copy_found < 0)
-        return copies_scanned(&find->call, false, body);
-    job_scan_next(&find->call, &find->scan);
-    return 0;
-}
-
 static int act_render(struct admin_call *admin, const PGresult *r, struct buf *body)
 {
     struct job_action *action = TABLE_OWNER(admin, struct job_action, find.call.admin);
@@ -159,13 +100,6 @@ static int act_render(struct admin_call *admin, const PGresult *r, struct buf *b
         if (changed)
             job_call_wake(&action->find.call, !action->cancel && slice_is(action->source, "timer"),
                           pg_get_int8(r, 0, ACT_FIRED));
-        if (action->cancel && action->find.offset < 0) {
-            audit_step(admin->audit, changed);
-            action->cancelled += changed;
-            action->copy_found = -1;
-            admin_call_next(admin, &copies_statement, copies_build, copies_render);
-            return 0;
-        }
         audit_done(admin->audit, changed);
         return action_answer(action, state, changed, body);
     }
@@ -277,7 +211,7 @@ static int action_found(struct job_find *find, const PGresult *r, struct buf *)
     struct admin_call *admin = &find->call.admin;
     struct arena *arena = request_arena(admin->r);
     action->source = arena_copy(arena, pg_get_bytes(r, 0, JOB_SOURCE));
-    action->partition = arena_copy(arena, pg_get_bytes(r, 0, JOB_PARTITION));
+    struct slice partition = arena_copy(arena, pg_get_bytes(r, 0, JOB_PARTITION));
     action->id = pg_get_uuid(r, 0, JOB_ID);
     action->number = pg_get_int8(r, 0, JOB_NUMBER);
     if (pg_is_null(r, 0, JOB_PARTITION_ID)) {
@@ -291,7 +225,7 @@ static int action_found(struct job_find *find, const PGresult *r, struct buf *)
     if (admin->audit == NULL)
         admin->audit =
             AUDIT_BEGIN(admin, action->cancel ? "job.cancel" : event, {"queue", find->call.queue},
-                        {"group", find->call.group}, {"partition", action->partition},
+                        {"group", find->call.group}, {"partition", partition},
                         {"transaction_id", find->transaction_id});
     if (action->move)
         admin_call_next(admin, &move_statement, move_build, move_render);

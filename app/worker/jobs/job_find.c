@@ -1,9 +1,12 @@
 /* The look-up of one job. */
 #include "worker/jobs/job_find.h"
 
+#include "wire/timestamp.h"
+
 PG_STATEMENT(get_statement, "job_get",
-             "select " FOUND_SQL " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID, PG_BOOL);
+             "select " FOUND_SQL " from queen.job_get_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+             PG_UUID, PG_TEXT, PG_BYTEA, PG_TEXT, PG_BYTEA, PG_TEXT, PG_INT8, PG_UUID, PG_BOOL,
+             PG_INT8);
 
 static int get_render(struct admin_call *admin, const PGresult *r, struct buf *body);
 
@@ -47,6 +50,10 @@ static void get_build(struct pg_job *job, struct pg_params *params)
     else
         pg_param_null(params);
     pg_param_bool(params, find->scan_missed);
+    if (find->has_created_at)
+        pg_param_int8(params, find->created_at_us);
+    else
+        pg_param_null(params);
 }
 
 /* After a miss, the id may still be that of a job whose message is deleted. */
@@ -88,25 +95,44 @@ static int find_start(struct job_call *call, struct buf *)
     return 0;
 }
 
+/* False: refused and answered. */
+static bool find_read_created_at(struct job_find *find, struct json_field field)
+{
+    struct err err;
+    struct slice text;
+    if (!job_call_read_text(&find->call, field, &text))
+        return false;
+    find->has_created_at = text.n > 0;
+    if (!find->has_created_at)
+        return true;
+    if (find->offset >= 0)
+        (void)err_set(&err, "createdAt cannot be combined with offset");
+    else if (timestamp_parse(text, field.name, &find->created_at_us, &err))
+        return true;
+    request_answer_error(find->call.admin.r, 400, "%s", err.text);
+    return false;
+}
+
 bool job_find_init(struct job_find *find, const struct route_call *c, const struct json_field *own,
                    size_t count)
 {
     static const int64_t absent = INT64_MIN, largest = INT64_C(1) << 47;
-    struct json_value partition, offset;
-    struct json_field *fields = arena_alloc(request_arena(c->r), (2 + count) * sizeof *fields);
+    struct json_value partition, offset, created_at;
+    struct json_field *fields = arena_alloc(request_arena(c->r), (3 + count) * sizeof *fields);
     fields[0] = (struct json_field){"partition", &partition};
     fields[1] = (struct json_field){"offset", &offset};
+    fields[2] = (struct json_field){"createdAt", &created_at};
     for (size_t i = 0; i < count; i++)
-        fields[2 + i] = own[i];
+        fields[3 + i] = own[i];
     find->call.resolved = find_start;
     find->transaction_id = c->names[1];
     find->offset = absent;
-    if (!job_call_init(&find->call, c, fields, 2 + count) ||
+    if (!job_call_init(&find->call, c, fields, 3 + count) ||
         !job_call_read_text(&find->call, fields[0], &find->partition) ||
         !job_call_read_int(&find->call, fields[1], &find->offset))
         return false;
     if (find->offset == absent || (find->offset >= 0 && find->offset <= largest))
-        return true;
+        return find_read_created_at(find, fields[2]);
     request_answer_error(c->r, 400, "offset must be from 0 to %lld", (long long)largest);
     return false;
 }

@@ -21,6 +21,8 @@ struct job_find {
     struct slice transaction_id;
     struct slice partition; /* empty = any */
     int64_t offset;         /* negative = any */
+    bool has_created_at;
+    int64_t created_at_us; /* selects a job that had no offset when the caller saw it */
 
     const struct uuid *cancelled; /* the id of the cancelled timer that is meant; NULL = any job */
 

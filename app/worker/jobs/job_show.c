@@ -159,8 +159,8 @@ static void pending_build(struct pg_job *job, struct pg_params *params)
 {
     const struct job_find *find = TABLE_OWNER(job, struct job_find, call.admin.pg.job);
     struct slice id = find->transaction_id;
-    bool may_be_there = find->offset < 0 && find->cancelled == NULL && utf8_valid(id) &&
-                        memchr(id.p, '\0', id.n) == NULL;
+    bool may_be_there = find->offset < 0 && find->cancelled == NULL && !find->has_created_at &&
+                        utf8_valid(id) && memchr(id.p, '\0', id.n) == NULL;
     pg_param_text(params, find->call.queue);
     pg_param_text(params, may_be_there ? id : SLICE_LITERAL(""));
     pg_param_text(params, find->partition);
@@ -238,6 +238,10 @@ void job_handle_get(const struct route_call *c)
     if (!job_find_init(&show->find, c, &cancelled, 1) || !show_read_cancelled(show, cancelled))
         return;
     int64_t wait_ms = scope_limit_wait_ms(c->r, show_read_timeout(&c->w->settings));
+    if (show->find.has_created_at && (wait_ms > 0 || show->find.cancelled != NULL)) {
+        request_answer_error(c->r, 400, "createdAt cannot be combined with wait or cancelledId");
+        return;
+    }
     show->until_ms = show->began_ms + (uint64_t)wait_ms;
     if (show->until_ms > show->began_ms && show->find.cancelled == NULL)
         outbox_wait_run(&show->find.call.outbox, &show->find.call.admin, wait_start);

@@ -39,8 +39,14 @@ export const isInPartition = ({ partition }) => partition !== 'Default';
 /** Such a job waits for all groups. One with an offset is held by delayedProcessing. @param {Partial<Api.Job>} job */
 export const isTimer = ({ state, offset }) => state === 'held' || (state === 'scheduled' && typeof offset !== 'number');
 
-/** Tells a job from others with the same id. @param {Pick<Api.Job, 'partition' | 'offset' | 'cancelledId'>} job */
-export const placeOf = ({ partition, offset, cancelledId }) => ({ partition, offset: offset ?? undefined, cancelledId });
+/** Tells a job from others with the same id. One that is still in the outbox cannot be cancelled, and has no place yet.
+ * @param {Partial<Pick<Api.Job, 'partition' | 'offset' | 'cancelledId' | 'createdAt' | 'canCancel'>>} job
+ * @returns {{partition?: string, offset?: number, cancelledId?: string, createdAt?: string}} */
+export function placeOf({ partition, offset, cancelledId, createdAt, canCancel }) {
+    if (typeof offset === 'number') return { partition, offset };
+    if (cancelledId) return { partition, cancelledId };
+    return canCancel === false ? { partition } : { partition, createdAt };
+}
 
 /** A job's partitionId is a version 8 UUID that ends in its offset plus one. @param {string} partitionId
  * @returns {number} negative for an ordered message */

@@ -74,11 +74,19 @@ function details(queue, job, { options }) {
 }
 
 /** @param {Record<string, string>} query */
-export function jobPage({ queue, transactionId, consumerGroup, partition, offset, cancelledId }) {
+export function jobPage({ queue, transactionId, consumerGroup, partition, offset, cancelledId, createdAt }) {
     if (!queue || !transactionId) return heading('Job', 'The address must name a queue and a job.');
+    /** @type {import('../core/address.js').Query} An id can lead to another job later, so the page stays with the first. */
+    let place = { partition, offset, cancelledId, createdAt };
+
+    async function loadJob() {
+        const job = await getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, ...place });
+        if (place.offset === undefined) place = placeOf(job);
+        return job;
+    }
     return [
         heading(transactionId, ['Job of ', link(queue, 'queue', { queue, consumerGroup })]),
-        panel(() => Promise.all([getInGroup(path`jobs/${queue}/${transactionId}`, { consumerGroup, partition, offset, cancelledId }), loadQueue(queue)]),
+        panel(() => Promise.all([loadJob(), loadQueue(queue)]),
             ([job, found]) => details(queue, job, found), { live: true }),
     ];
 }

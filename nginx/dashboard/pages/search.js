@@ -2,7 +2,7 @@
 import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number, offsetText } from '../core/format.js';
-import { jobOffset } from '../core/jobs.js';
+import { jobOffset, placeOf } from '../core/jobs.js';
 import { el, fill } from '../ui/dom.js';
 import { jobLink, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
@@ -33,8 +33,8 @@ function groupStates({ queue, partition, partitionId, groups, moreGroups }) {
 }
 
 /** @param {Api.Hit} hit @param {Api.HitTimer} timer */
-function timerLink({ queue, partition, transactionId }, { isJob, timerKey, consumerGroup, cancelledId }) {
-    if (isJob && transactionId) return jobLink(transactionId, { queue, partition, consumerGroup, cancelledId });
+function timerLink({ queue, partition, transactionId, createdAt }, { isJob, timerKey, consumerGroup, cancelledId }) {
+    if (isJob && transactionId) return jobLink(transactionId, { queue, consumerGroup, ...placeOf({ partition, cancelledId, createdAt }) });
     return link(transactionId ?? NONE, 'timers', { queue, key: timerKey });
 }
 

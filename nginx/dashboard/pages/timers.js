@@ -2,7 +2,7 @@
 import { get, path, remove } from '../core/api.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
-import { errorPreview } from '../ui/job_parts.js';
+import { errorPreview, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
 import { buttons, choice, heading, queueLink, time } from '../ui/parts.js';
 import { codeBlock } from '../ui/payload.js';
@@ -10,10 +10,16 @@ import { table } from '../ui/table.js';
 
 const GONE = 'The timer has already fired or was cancelled.';
 
-/** The broker lists a waiting retry under a key of its own, which ends in the message's offset. @param {string} timerKey */
-function timerName(timerKey) {
-    const offset = /^retry:\d+:[0-9a-f-]{36}:(\d+)$/.exec(timerKey)?.[1];
-    return offset ? `Retry of offset ${offset}` : timerKey;
+/** A waiting retry has a key that only the broker uses. @param {Api.Timer} timer */
+function timerName({ timerKey, transactionId, offset }) {
+    return offset === undefined ? timerKey : `Retry of ${transactionId ?? `offset ${offset}`}`;
+}
+
+/** @param {Api.Timer} timer */
+function timerCell(timer) {
+    const { queue, partitionId, transactionId, consumerGroup, offset } = timer;
+    if (!partitionId || !transactionId) return timerName(timer);
+    return ['Retry of ', jobOrMessageLink({ queue, partitionId, transactionId, consumerGroup: consumerGroup ?? undefined, offset })];
 }
 
 /** @param {Api.Timer} timer */
@@ -25,10 +31,11 @@ async function showPayload({ queue, timerKey }) {
 }
 
 /** @param {Api.Timer} timer */
-function cancel({ queue, timerKey }) {
+function cancel(timer) {
+    const { queue, timerKey } = timer;
     ask({
         title: 'Cancel 1 timer?',
-        body: `${timerName(timerKey)}: its message will not be delivered to ${queue}. A job stays listed as cancelled.`,
+        body: `${timerName(timer)}: its message will not be delivered to ${queue}. A job stays listed as cancelled.`,
         confirm: 'Cancel timer',
         danger: true,
         async run() {
@@ -52,7 +59,7 @@ export function timersPage(query) {
                 return { rows: timers, nextAfter: more ? JSON.stringify({ afterQueue: last?.queue, afterKey: last?.timerKey }) : null };
             },
             render: (rows) => table(rows, [
-                ['Key', (row) => timerName(row.timerKey)],
+                ['Key', timerCell],
                 ['Queue', (row) => queueLink(row.queue)],
                 ['Partition', (row) => row.partition],
                 ['Due', (row) => time(row.deliverAt)],

@@ -4,6 +4,7 @@
 --             p_found  the partition in which the worker has found the id at p_offset, or without
 --                 that a cancelled timer; NULL = it has found none
 --             p_scanned  as of job_locate_v1
+--             p_created_at  of job_created_at_v1, written as in a place; NULL = any job
 -- Returns:    no row if there is no such job. Its place as of job_find_v1; the other columns are
 --             NULL with source 'unhashed'.
 --             status  of job_json_v1; groups  the same for each group, as JSON; history  of
@@ -21,7 +22,8 @@ create or replace function queen.job_get_v1(
     p_partition text,
     p_offset bigint,
     p_found uuid,
-    p_scanned boolean
+    p_scanned boolean,
+    p_created_at bigint default null
 )
 returns table (
     source text,
@@ -52,7 +54,12 @@ declare
     c_now constant timestamptz := clock_timestamp();
 begin
     -- 1. Find the job's place, unless the worker has found it.
-    if p_found is null then
+    if p_created_at is not null then
+        select place.*
+        into source, id, number
+        from queen.job_created_at_v1(
+            c_group, p_txn, p_key, p_hash, p_partition, queen.job_time_v1(p_created_at)) as place;
+    elsif p_found is null then
         select place.*
         into source, id, number
         from queen.job_locate_v1(

@@ -4,8 +4,9 @@
 -- Parameters: p_scanned  the worker has searched the segments without hashes in vain
 -- Algorithm:  a stored message or a waiting timer is later than any record. A dead letter, a
 --             cancelled replay or a cancelled timer may be earlier.
+--             A job that has ended before its turn hides no waiting one with its id.
 -- Tables:     job_attempts, queues, log_jobs, log_dlq, cancelled_timers, those of job_find_v1
---             (read)
+--             and job_waiting_v1 (read)
 -- Locks:      none
 create or replace function queen.job_locate_v1(
     p_group queen.log_groups,
@@ -35,7 +36,23 @@ begin
     where not (p_scanned and f.source = 'unhashed');
     if p_partition not in ('', 'Default') or source in ('timer', 'unhashed') then
         return;
-    elsif source = 'log' then
+    end if;
+    v_jobs := queen.job_partition_of_v1(p_group.queue_id);
+    if p_offset is null
+        and (source = 'cancelled'
+             or exists (
+                 select
+                 from queen.job_row_v1(p_group.id, job_locate_v1.id, job_locate_v1.number) as j
+                 where j.due_at = 'infinity'
+             ))
+    then
+        v_offset := queen.job_waiting_v1(p_group, v_jobs, p_hash);
+        if v_offset is not null then
+            select 'log', v_jobs, v_offset into source, id, number;
+            return;
+        end if;
+    end if;
+    if source = 'log' then
         select j.created_at
         into v_after
         from queen.job_row_v1(p_group.id, job_locate_v1.id, job_locate_v1.number) as j
@@ -53,7 +70,6 @@ begin
         );
     end if;
     select * into v_queue from queen.queues q where q.id = p_group.queue_id;
-    v_jobs := queen.job_partition_of_v1(p_group.queue_id);
     select max(r."offset")
     into v_offset
     from (

@@ -1,13 +1,16 @@
--- timers_list_v1: the caller's timers without their messages, in byte order of queue and key.
+-- timers_list_v1: the caller's timers, in byte order of queue and key.
 --
 -- Parameters: p_queue, p_key              '' = all
 --             p_after_queue, p_after_key  exclusive, with the queue's plain name; '' = from the
 --                 first
 --             p_limit, p_retries  as of queue_timers_v1
--- Returns:    the answer of GET /api/v1/resources/timers, as text
+-- Returns:    up to p_limit + 1 rows. entry  the timer as JSON
+--             blob, frame  only of a retry, whose id is in its message. An empty blob stands for
+--                 the last one. After 16 MiB of them, blob is NULL.
 -- Algorithm:  goes from queue to queue, so a queue outside the scope costs one look-up. Those with
 --             rows in log_jobs are found by one look-up for each of their groups.
--- Tables:     log_timers, log_jobs, log_groups, queues, those of queue_timers_v1 (read)
+-- Tables:     log_timers, log_jobs, log_groups, queues, those of queue_timers_v1 and
+--             retry_timer_json_v1 (read)
 -- Locks:      none
 create or replace function queen.timers_list_v1(
     p_queue text,
@@ -17,7 +20,7 @@ create or replace function queen.timers_list_v1(
     p_limit int,
     p_retries boolean default true
 )
-returns text
+returns table (entry text, blob bytea, frame int)
 language plpgsql stable
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_custom_plan
 set enable_sort = off
@@ -27,7 +30,10 @@ declare
     c_after constant text collate "C" := queen.name_stored_v1(
         queen.scope_tenant_v1(), nullif(p_after_queue, ''));
     v_queue text collate "C" := coalesce(nullif(p_queue, ''), c_after, c_prefix);
-    v_timers json[] := '{}';
+    v_left int := p_limit + 1;
+    v_bytes_left bigint := 16 << 20;
+    v_timer record;
+    v_last_blob bytea;
     v_with_rows text[];
 begin
     with recursive groups (id) as (
@@ -53,21 +59,37 @@ begin
         ))
     into v_with_rows
     from groups g;
-    while starts_with(v_queue, c_prefix) and cardinality(v_timers) <= p_limit loop
+    while starts_with(v_queue, c_prefix) and v_left > 0 loop
         if queen.scope_has_v1(v_queue) and (v_queue < c_after) is not true then
-            v_timers := v_timers
-                || array(
-                    select json_build_object(
+            for v_timer in
+                select t.timer_key, t.partition, t.deliver_at, t.last_error,
+                       case when t.txn is null then t.blob end as blob,
+                       case when t.txn is null then coalesce(t.frame, 0) end as frame
+                from queen.queue_timers_v1(
+                    v_queue, p_key, case when v_queue = c_after then p_after_key else '' end,
+                    v_left, p_retries) as t
+            loop
+                frame := v_timer.frame;
+                entry := queen.json_extend_v1(
+                    json_build_object(
                         'queue', queen.name_plain_v1(v_queue),
-                        'timerKey', t.timer_key,
-                        'partition', t.partition,
-                        'deliverAt', queen.time_text_v1(t.deliver_at)::json,
-                        'lastError', t.last_error)
-                    from queen.queue_timers_v1(
-                        v_queue, p_key,
-                        case when v_queue = c_after then p_after_key else '' end,
-                        p_limit + 1 - cardinality(v_timers), p_retries) as t
-                );
+                        'timerKey', v_timer.timer_key,
+                        'partition', v_timer.partition,
+                        'deliverAt', queen.time_text_v1(v_timer.deliver_at)::json,
+                        'lastError', v_timer.last_error),
+                    case
+                        when frame is not null then queen.retry_timer_json_v1(v_timer.timer_key)
+                    end);
+                blob := case when v_bytes_left > 0 then nullif(v_timer.blob, '') end;
+                if blob = v_last_blob then
+                    blob := '';
+                elsif blob is not null then
+                    v_last_blob := blob;
+                    v_bytes_left := v_bytes_left - length(blob);
+                end if;
+                v_left := v_left - 1;
+                return next;
+            end loop;
         end if;
         exit when p_queue <> '';
         v_queue := least(
@@ -84,8 +106,5 @@ begin
                 where n collate "C" > v_queue
             ));
     end loop;
-    return json_build_object(
-            'timers', v_timers[1:p_limit],
-            'more', cardinality(v_timers) > p_limit)::text;
 end
 $$;

@@ -56,12 +56,13 @@ class FormerNames(TaskCase):
         self.assertEqual(old.get(id)["state"], "cancelled")
         self.assertEqual((task.get("unknown"), task.cancel("unknown")), (None, False))
 
-    def test_it_cancels_the_jobs_that_have_one_id_under_both_names(self):
+    def test_it_cancels_one_job_at_a_time_of_an_id_that_both_names_have(self):
         old, task = self.rename()
         for each in old, task:
             each.add(1, id="order-7", delay_seconds=3600)
-        self.assertTrue(task.cancel("order-7"))
-        self.assertEqual(task.counts()["scheduled"], 0)
+        for left in 1, 0:
+            self.assertTrue(task.cancel("order-7"))
+            self.assertEqual(task.counts()["scheduled"], left)
 
     def test_it_lists_counts_pauses_and_clears_all_its_queues(self):
         old, task = self.rename()

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { HOUR, jobIds, jobQueue, jobRoutes, purgeHashes, wide } from '../../lib/jobs.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { assertError, useQueen } from '../../lib/queen.mjs';
+import { finish } from '../ctl/program.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
 const OTHERS = jobIds(150);
@@ -67,6 +68,48 @@ describe('a reused id with 150 jobs behind it', { concurrency: 4 }, () => {
         await (await c.queen.take(queue, ['x'], A)).complete();
         await takeOthers();
         assert.deepEqual(await shown(), [1, 'completed']);
+    });
+});
+
+describe('a debounced job beside an earlier one with its id', { concurrency: 3 }, () => {
+    /** @param {string} queue @param {string} data */
+    const debounce = (queue, data) => c.queen.post('/api/v1/timers', [
+        { op: 'schedule', queue, timerKey: 'x', txn: 'x', delayMs: HOUR * 1000, payload: btoa(JSON.stringify(data)) }]);
+
+    async function besideRetry() {
+        const queue = await jobQueue(c.queen, ['x']), jobs = jobRoutes(c.queen, queue);
+        await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']], { delaySeconds: HOUR });
+        await debounce(queue, 'first');
+        const { createdAt } = (await jobs.get('x')).json;
+        const states = () => Promise.all([{ offset: 0 }, { createdAt }].map(async (place) => (await jobs.get('x', place)).json.state));
+        return { queue, jobs, createdAt, states };
+    }
+
+    it('keeps its createdAt through a new payload, a move and its cancel', async () => {
+        const { queue, jobs, createdAt, states } = await besideRetry();
+        await debounce(queue, 'second');
+        assert.equal((await c.queen.post(`/api/v1/jobs/${queue}/x/move`, { createdAt, delaySeconds: 2 * HOUR })).status, 200);
+        assert.equal((await jobs.get('x', { createdAt })).json.data, 'second');
+        for (const changed of [true, false]) assert.equal((await jobs.cancel('x', { createdAt })).json.changed, changed);
+        assert.deepEqual(await states(), ['retrying', 'cancelled']);
+    });
+
+    it('is still selected by its createdAt once it is ready, and a later one is scheduled', async () => {
+        const { queue, jobs, createdAt, states } = await besideRetry();
+        await jobs.run('x', { createdAt });
+        await debounce(queue, 'later');
+        assert.deepEqual(await states(), ['retrying', 'ready']);
+        await finish(c, ['jobs', 'cancel', queue, 'x', '--created-at', createdAt, '--yes']);
+        assert.deepEqual([...await states(), (await jobs.get('x')).json.state], ['retrying', 'cancelled', 'scheduled']);
+    });
+
+    it('is not selected by a createdAt that is wrong, or stands beside another choice', async () => {
+        const { jobs, createdAt } = await besideRetry();
+        assert.equal((await jobs.cancel('x', { createdAt: '2999-01-01T00:00:00Z' })).status, 404);
+        assertError(await jobs.cancel('x', { createdAt: 'soon' }), 400, /createdAt/);
+        for (const other of [{ offset: 0 }, { wait: true }, { cancelledId: crypto.randomUUID() }]) {
+            assertError(await jobs.get('x', { createdAt, ...other }), 400, /createdAt cannot be combined/);
+        }
     });
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ageLetters } from '../../lib/internals/letters.mjs';
-import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes, purgeHashes, wide } from '../../lib/jobs.mjs';
+import { ackOf, hastenJobs, HOUR, jobIds, jobQueue, jobRoutes, wide } from '../../lib/jobs.mjs';
 import { ERROR_UNRESOLVABLE, unique, until, useQueen } from '../../lib/queen.mjs';
 
 const A = { consumerGroup: 'a', subscriptionMode: 'all' };
@@ -84,20 +84,19 @@ describe('a cancel', { concurrency: 4 }, () => {
         await c.queen.take(queue, ['x', 'z'], { ...A, ...wide(9) });
     });
 
-    for (const old of [false, true]) {
-        it(`reaches every waiting copy of an id${old ? ' whose hashes are purged' : ''}`, async () => {
-            const queue = await jobQueue(c.queen, ['x'], { dedupWindowSeconds: 0 });
-            for (const ids of [['x'], ['x', 'other'], ['x']]) await c.queen.push(queue, ids);
-            if (old) await purgeHashes(c.instance, queue);
-            await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']], { delaySeconds: HOUR });
-            await c.queen.take(queue, ['x'], A);
-            await hastenJobs(c.queen, queue, 'running');
-            await c.queen.pushItems([{ queue, transactionId: 'x', payload: 1, delaySeconds: HOUR }]);
-            for (const changed of [true, false]) assert.equal((await jobRoutes(c.queen, queue).cancel('x')).json.changed, changed);
-            assert.deepEqual(await counts(queue), { ready: 1, cancelled: 5 });
-            await c.queen.take(queue, ['other'], { ...A, ...wide(9) });
-        });
-    }
+    it('ends one job of an id at a time, and the id then leads to the next', async () => {
+        const queue = await jobQueue(c.queen, ['x'], { dedupWindowSeconds: 0 });
+        for (const ids of [['x'], ['x', 'other'], ['x']]) await c.queen.push(queue, ids);
+        await (await c.queen.take(queue, ['x'], A)).ack([['x', 'failed']], { delaySeconds: HOUR });
+        await c.queen.pushItems([{ queue, transactionId: 'x', payload: 1, delaySeconds: HOUR }]);
+        for (const [before, offset] of [null, 0, 4, 2, 1].entries()) {
+            assert.equal((await jobRoutes(c.queen, queue).get('x')).json.offset, offset);
+            assert.equal((await jobRoutes(c.queen, queue).cancel('x')).json.changed, true);
+            assert.equal((await counts(queue)).cancelled, before + 1);
+        }
+        assert.equal((await jobRoutes(c.queen, queue).cancel('x')).json.changed, false);
+        await c.queen.take(queue, ['other'], { ...A, ...wide(9) });
+    });
 
     it('with an offset means only that copy', async () => {
         const queue = await jobQueue(c.queen, ['x'], { dedupWindowSeconds: 0 });

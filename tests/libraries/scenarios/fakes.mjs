@@ -130,11 +130,20 @@ const DUPLICATES = {
         assert.equal(await isDuplicate(task, { id: 'b' }), false);
     },
 
-    async 'stores an id twice without a dedup window, and cancels both jobs'(_task, define) {
+    async 'stores an id twice without a dedup window, and cancels one job at a time'(_task, define) {
         const task = await define({ dedupWindowSeconds: 0 });
         await addEach(task, 'aa');
+        for (const cancelled of ['a', 'a a']) {
+            await task.cancel('a');
+            assert.equal(idsOf(await task.list({ state: 'cancelled' })), cancelled);
+        }
+    },
+
+    async 'cancels the debounced job, and not an earlier one with its id'(task) {
+        await task.add(1, { id: 'a' });
+        await task.debounce('a', 2, HOUR);
         await task.cancel('a');
-        assert.equal(idsOf(await task.list({ state: 'cancelled' })), 'a a');
+        assert.equal((await task.get('a')).state, 'ready');
     },
 
     async 'adds a second job for a unique key if that is due earlier'(task) {

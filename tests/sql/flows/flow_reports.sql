@@ -39,7 +39,7 @@ insert into calls values
     ('the depth of another queue', $$select queen.queue_depth_v1('plain', '', 1, 0) ~ 'held'$$, 'false'),
     ('the metrics', $$select jsonb_path_query_array(queen.metrics_jobs_v1(10), '$.groups[*].states.held')$$, '[10000]'),
     ('the page of timers', $$select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 'jt1', 50)$$, 'jt2 jt3'),
-    ('the list of all timers', $$select json_array_length(queen.timers_list_v1('', '', '', '', 50)::json -> 'timers')$$, '3'),
+    ('the list of all timers', $$select count(*) from queen.timers_list_v1('', '', '', '', 50)$$, '3'),
     ('the count of timers', $$select queen.log_timers_count_v1('q', 'j')$$, '3'),
     ('why', $$select entry::json #>> '{findings,0,flowKey}' from queen.why_queue_v1('q', '', '', 5, 0, p_metadata => true, p_by_cause => false, p_cause => '')$$, 'qz1'),
     ('attention', $$select jsonb_path_query_array(queen.attention_v1(10, 0, p_by_cause => false)::jsonb, '$.findings[*].state')$$, '["flow_blocked"]'),

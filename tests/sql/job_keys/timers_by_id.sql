@@ -28,7 +28,7 @@ begin
         $q$job_keys_merge_v1('{q}', array[$1], array[$2], array[$3]) is not null$q$,
         $q$job_key_state_v1(k, k.due_at) = 'waiting' from queen.job_keys k where k.digest = $1::bytea$q$,
         $q$job_keys_hold_v1(array[k.digest], array[$3]) from queen.job_keys k where k.digest = $1::bytea$q$,
-        $q$job_copies_cancel_v1(q.id, null, $2, 'Default', null, false)::text like '(1,%' from queen.queues q$q$]
+        $q$job_created_at_v1(queen.job_group_v1(q.id, null), '', '', $2, '', now())::text like '(timer,%' from queen.queues q$q$]
     loop
         v_before := pg_temp.rows_read();
         execute 'select queen.' || v_call into v_right using c_id, pg_temp.hash(c_id), md5(c_id)::uuid;

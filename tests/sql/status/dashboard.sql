@@ -44,8 +44,9 @@ select unalike(pg_temp.findings(), '%dead_letters%', 'old dead letters are no ne
 
 select pg_temp.timer('a', k) from unnest('{1,2,3}'::text[]) as k \g /dev/null
 create function pg_temp.timers(p_queue text, p_key text, p_after_queue text, p_after_key text, p_limit int) returns text language sql as $$
-    select pg_temp.fields(a, 'timers', 'queue', 'timerKey') || case when (a::json ->> 'more')::boolean then ' and more' else '' end
-    from queen.timers_list_v1(p_queue, p_key, p_after_queue, p_after_key, p_limit) as a $$;
+    select string_agg(concat(entry::json ->> 'queue', ' ', entry::json ->> 'timerKey'), ', ') filter (where ordinality <= p_limit)
+           || case when count(*) > p_limit then ' and more' else '' end
+    from queen.timers_list_v1(p_queue, p_key, p_after_queue, p_after_key, p_limit) with ordinality $$;
 select is(pg_temp.timers('', '', '', '', 5), 'a 1, a 2, a 3, unborn a, unborn b', 'the timers of all queues, also of one that does not exist');
 select is(pg_temp.timers('', '', '', '', 3), 'a 1, a 2, a 3 and more', 'a page that ends with its queue');
 select is(pg_temp.timers('', '', 'a', '2', 2), 'a 3, unborn a and more', 'a page that spans two');

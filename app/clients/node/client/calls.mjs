@@ -19,7 +19,7 @@ import { sleep } from '../http/timers.mjs';
 
 /** The pause between the polls of a wait. The broker answers at once if the queue is missing. */
 const MISSING_QUEUE_MS = 250;
-const FINAL_STATES = ['completed', 'dead', 'cancelled'];
+export const FINAL_STATES = ['completed', 'dead', 'cancelled'];
 
 /** The states in which it is too late for each action. */
 const TOO_LATE = {

@@ -1,5 +1,5 @@
 // A renamed task has a queue for each of its names. Its own comes first in `names`.
-import { listJobs } from '../client/calls.mjs';
+import { FINAL_STATES, listJobs } from '../client/calls.mjs';
 import { checkNames } from '../client/input.mjs';
 import { countJobs } from '../client/queue_calls.mjs';
 
@@ -29,17 +29,20 @@ export function namesOf(name, formerNames) {
 }
 
 /**
+ * Prefers an unfinished job, as the broker does within a queue.
  * @param {{ get(queue: string, id: string): Promise<Job | null> }} jobs
  * @param {string[]} names
  * @param {string} id
  * @returns {Promise<{ queue: string, job: Job | null }>} The task's own queue if none has the job.
  */
 export async function findJob(jobs, names, id) {
+    let ended;
     for (const queue of names) {
         const job = await jobs.get(queue, id);
-        if (job) return { queue, job };
+        if (job && !FINAL_STATES.includes(job.state)) return { queue, job };
+        if (job) ended ??= { queue, job };
     }
-    return { queue: names[0], job: null };
+    return ended ?? { queue: names[0], job: null };
 }
 
 /**

@@ -268,9 +268,8 @@ export class Task {
      * @returns {Promise<boolean>} False if the job is completed, dead or unknown.
      * @throws `QueenError` if the broker refuses the request.
      */
-    async cancel(id) {
-        const cancelled = await this.#inAllQueues((queue) => this.#client.jobs.cancel(queue, id));
-        return cancelled.some(Boolean);
+    cancel(id) {
+        return this.#inQueueOf(id, (queue) => this.#client.jobs.cancel(queue, id));
     }
 
     /**

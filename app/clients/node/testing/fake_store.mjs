@@ -95,7 +95,9 @@ export class FakeStore {
     find(queue, id) {
         const jobs = this.#withId(queue, id);
         const unfinished = jobs.filter((job) => !ENDED.includes(job.state));
-        return unfinished[0] ?? jobs.at(-1);
+        const unreleased = unfinished.find((job) => UNRELEASED.includes(job.state));
+        const started = unfinished.findLast((job) => job.state !== 'ready');
+        return unreleased ?? started ?? unfinished.at(-1) ?? jobs.at(-1);
     }
 
     /**
@@ -168,15 +170,10 @@ export class FakeStore {
         this.move(job, item);
     }
 
-    /**
-     * Cancels every unfinished job with this one's id.
-     * @param {AddedJob} found
-     */
-    cancel(found) {
-        for (const job of this.#withId(found.queue, found.id)) {
-            if (!ENDED.includes(job.state)) this.#cancelOne(job);
-        }
-        return found.state === 'cancelled';
+    /** @param {AddedJob} job */
+    cancel(job) {
+        if (!ENDED.includes(job.state)) this.#cancelOne(job);
+        return job.state === 'cancelled';
     }
 
     /**

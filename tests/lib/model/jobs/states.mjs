@@ -15,10 +15,11 @@ export function stateOf(cursor, offset) {
     return { completed: 'completed', ended: 'cancelled' }[entry.outcome] ?? null;
 }
 
-/** The offset of the latest job with this id, unless another is running or retrying. @param {JobCursor} cursor @param {string} id */
+/** The offset of the latest job with this id, unless another is running, retrying or waiting. @param {JobCursor} cursor @param {string} id */
 export function jobOfId(cursor, id) {
     const shown = cursor.log.copies(id).filter((offset) => stateOf(cursor, offset));
-    return shown.findLast((offset) => ['running', 'retrying'].includes(stateOf(cursor, offset))) ?? shown.at(-1);
+    const latestIn = (/** @type {unknown[]} */ states) => shown.findLast((offset) => states.includes(stateOf(cursor, offset)));
+    return latestIn(['running', 'retrying']) ?? latestIn(OPEN_STATES) ?? shown.at(-1);
 }
 
 /**
@@ -28,7 +29,7 @@ export function jobOfId(cursor, id) {
 export function mayBeHidden(cursor, id, offset) {
     const { log, rows, queue } = cursor;
     const hasDied = (/** @type {number} */ earlier) => queue.deadLetters.letters.some((letter) => letter.cursor === cursor && letter.message.offset === earlier);
-    if (offset < log.copies(id).at(-1) && rows.all.has(offset) && log.isOld(offset)) return true;
+    if (offset < log.copies(id).at(-1) && log.isOld(offset)) return true;
     return log.copies(id, 0, offset ?? 0).some((earlier) => hasDied(earlier) || stateOf(cursor, earlier) === 'cancelled' || rows.all.has(earlier))
         && log.isOld(offset) && !rows.history.some((entry) => entry.offset === offset);
 }

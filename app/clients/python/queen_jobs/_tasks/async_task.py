@@ -8,6 +8,7 @@ from typing import Any, Unpack
 
 from .._checks import check_names
 from .._client import queue_calls
+from .._client.calls import ENDED_STATES
 from .._client.core import store
 from .._client.input import check_new_job, headers_of, item_of, timer_of
 from .._client.outbox import add_for_caller, add_of
@@ -242,9 +243,7 @@ class AsyncTask[T, **P, R](BaseTask[T, P, R]):
             QueenError: The broker refused the request.
             OSError: The broker did not answer.
         """
-        names = self._definition.names
-        cancelled = [await _answer_of(self._client.cancel(queue, id)) for queue in names]
-        return any(cancelled)
+        return bool(await _answer_of(self._client.cancel(await self._queue_of(id), id)))
 
     async def retry(self, id: str) -> bool:
         """Runs a dead job again, with all its retries.
@@ -389,12 +388,18 @@ class AsyncTask[T, **P, R](BaseTask[T, P, R]):
         return sum([await queue_calls.cancel_waiting_jobs(caller, name) for name in names])
 
     async def _find(self, id: str) -> tuple[str, Job | None]:
-        """Returns the job and its queue, which is the task's own if none has the job."""
+        """Returns the job and its queue, which is the task's own if none has the job.
+
+        It prefers an unfinished job, as the broker does within a queue.
+        """
+        ended: tuple[str, Job] | None = None
         for queue in self._definition.names:
             job: Job | None = await _answer_of(self._client.get(queue, id))
-            if job:
+            if job and job["state"] not in ENDED_STATES:
                 return queue, job
-        return self.name, None
+            if job and not ended:
+                ended = queue, job
+        return ended or (self.name, None)
 
     async def _queue_of(self, id: str) -> str:
         """Only a renamed task must look for the job."""

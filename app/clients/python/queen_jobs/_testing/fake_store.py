@@ -98,12 +98,13 @@ class FakeStore:
         return [job for job in jobs if not self.details_of(job).is_replaced]
 
     def find(self, queue: str, job_id: str) -> AddedJob | None:
-        """The unfinished job with this id, or else the newest."""
+        """An unfinished job with this id, in the broker's order, or else the newest."""
         jobs = self._with_id(queue, job_id)
-        for job in jobs:
-            if job.state not in ENDED:
-                return job
-        return jobs[-1] if jobs else None
+        for states in UNRELEASED, ("running", "retrying"), ("ready",), ENDED:
+            for job in reversed(jobs):
+                if job.state in states:
+                    return job
+        return None
 
     def find_original(self, item: Fields, has_dedup_window: bool) -> AddedJob | None:
         """The job that makes this item a duplicate."""
@@ -161,12 +162,10 @@ class FakeStore:
         added = self.add(item)
         self.details_of(added).holds_id = False
 
-    def cancel(self, found: AddedJob) -> bool:
-        """Cancels every unfinished job with this one's id."""
-        for job in self._with_id(found.queue, found.id):
-            if job.state not in ENDED:
-                self._cancel_one(job)
-        return found.state == "cancelled"
+    def cancel(self, job: AddedJob) -> bool:
+        if job.state not in ENDED:
+            self._cancel_one(job)
+        return job.state == "cancelled"
 
     def cancel_all(self, queue: str, state: str) -> int:
         """Returns how many jobs had this state."""
