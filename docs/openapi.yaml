@@ -65,7 +65,8 @@ info:
     | A warning for | Example |
     |---|---|
     | A field, option, query parameter or body that the route does not know | `colour` |
-    | A number outside its range | `"leaseTime":-1`, `limit=0` |
+    | A page, batch, wait or extension above its maximum | `limit=5000` |
+    | Another number outside its range that Queen MQ's libraries send | `"leaseTime":0`, `minPopWaitTime`, `batch=0` in a pop, the `limit` of keys and timers |
     | An option without effect, set to neither its default nor 0; `retryDelay` also at its default | `"ttl":60`; `retentionSeconds` without `retentionEnabled` |
     | A configure call that weakens a queue, or would change a protected one | `encryptionEnabled was turned off` |
     | A `traceId` that is no UUID, with or without hyphens, because Queen MQ's libraries send any text | `request-1` |
@@ -972,7 +973,7 @@ paths:
             schema:
               type: object
               properties:
-                seconds: {type: number, description: A fraction is rounded up. The default is 60.}
+                seconds: {type: number, exclusiveMinimum: 0, description: A fraction is rounded up. The default is 60.}
       responses:
         '200':
           description: OK
@@ -1342,7 +1343,7 @@ paths:
       operationId: applyQueues
       summary: Make the named queues match a file
       description: |
-        One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options, groups' options and schedules that a named queue does not list are reset or removed.
+        One transaction for up to 1,000 queues and 10,000 schedules, which is safe to repeat. Options and schedules that a named queue does not list are reset or removed. So are its groups' options, if it has `groups`.
         Pauses and other queues stay. An unknown field or a number outside its range gets 400, and a change of a protected queue's options 409. See recipes/queue-file.md.
 
         Sources and their readers may stand in any order. A fault in a route has the code that configureQueue gives it, and `where`, `partitionBy` or `start` without `from` gets 400.
@@ -2274,12 +2275,12 @@ paths:
       x-access: read
       parameters:
         - $ref: '#/components/parameters/queue'
-        - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64}}
+        - {name: limit, in: query, description: 'Of each list, from 1 to 200. The default is 25.', schema: {type: integer, format: int64, minimum: 1}}
         - $ref: '#/components/parameters/search'
         - {name: sort, in: query, description: 'With trouble, queues starts with the groups that have some.', schema: {type: string, enum: [trouble]}}
-        - {name: runningOffset, in: query, description: How many entries of running to skip., schema: {type: integer, format: int64, default: 0}}
-        - {name: errorsOffset, in: query, description: How many entries of errors to skip., schema: {type: integer, format: int64, default: 0}}
-        - {name: queuesOffset, in: query, description: How many entries of queues to skip., schema: {type: integer, format: int64, default: 0}}
+        - {name: runningOffset, in: query, description: How many entries of running to skip., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
+        - {name: errorsOffset, in: query, description: How many entries of errors to skip., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
+        - {name: queuesOffset, in: query, description: How many entries of queues to skip., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
       responses:
         '200':
           description: OK
@@ -2973,7 +2974,7 @@ paths:
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
         - $ref: '#/components/parameters/limit'
-        - {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, maximum: 10000, default: 0}}
+        - {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, minimum: 0, maximum: 10000, default: 0}}
         - {name: toOffset, in: query, description: 'Start the list at the message with this offset, or the nearest before it. It needs queue and partition. With it, from has no default.', schema: {type: integer, format: int64, minimum: 0}}
       responses:
         '200':
@@ -3115,7 +3116,7 @@ paths:
         - $ref: '#/components/parameters/partition'
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/to'
-        - {name: limit, in: query, description: 'Most messages in one step, up to 100.', schema: {type: integer, format: int64, default: 50}}
+        - {name: limit, in: query, description: 'Most messages in one step, up to 100.', schema: {type: integer, format: int64, minimum: 1, default: 50}}
         - {name: includeWaiting, in: query, description: Also search the jobs and timers that wait outside the log., schema: {type: boolean, default: false}}
         - {name: cursor, in: query, description: 'next of the previous step of the same search. It has nothing to do with the cursor of a group.', schema: {type: string}}
       responses:
@@ -3535,7 +3536,7 @@ paths:
                 cause: {$ref: '#/components/schemas/NameOrEmpty'}
                 from: {$ref: '#/components/schemas/Time'}
                 to: {$ref: '#/components/schemas/Time', description: Repeat the call with the returned value until remaining is 0. A date alone means the start of that day.}
-                limit: {type: integer, format: int64, description: The default is 500.}
+                limit: {type: integer, format: int64, minimum: 1, description: The default is 500.}
                 startAt: {type: string, format: uuid, description: The `next` of the previous step.}
                 onlyFailedGroup: {$ref: '#/components/schemas/OnlyFailedGroup'}
                 keepId: {$ref: '#/components/schemas/KeepId'}
@@ -3592,7 +3593,7 @@ paths:
       x-access: read
       parameters:
         - $ref: '#/components/parameters/queue'
-        - {name: limit, in: query, description: 'From 1 to 1,000. The default is 100.', schema: {type: integer, format: int64}}
+        - {name: limit, in: query, description: 'From 1 to 1,000. The default is 100.', schema: {type: integer, format: int64, minimum: 1}}
         - $ref: '#/components/parameters/offset'
       responses:
         '200':
@@ -3722,8 +3723,8 @@ paths:
             List only the jobs that /api/v1/resources/jobs counts for this cause, from a sample as there. With the state retrying, these include
             the retries that are due or run. With cancelled, they are the dropped jobs. Other states refuse it.
           schema: {type: string}
-        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
-        - {name: countLimit, in: query, description: 'Stop counting the waiting retries of a partition at this number, and the due ones too. 0 means no limit.', schema: {type: integer, format: int64, default: 0}}
+        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, minimum: 0, default: 50}}
+        - {name: countLimit, in: query, description: 'Stop counting the waiting retries of a partition at this number, and the due ones too. 0 means no limit.', schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
         - $ref: '#/components/parameters/after'
       responses:
         '200':
@@ -3946,7 +3947,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/keyInPath'
         - {name: state, in: query, description: List only these jobs., schema: {$ref: '#/components/schemas/FlowState'}}
-        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, default: 50}}
+        - {name: limit, in: query, description: 'Jobs per page, up to 1,000. With 0, only the counts.', schema: {type: integer, format: int64, minimum: 0, default: 50}}
         - $ref: '#/components/parameters/after'
       responses:
         '200':
@@ -4641,10 +4642,10 @@ paths:
                       last: {type: integer, minimum: 1, maximum: 2147483647, description: 'In place of offset: starts so many records before the end, or at logStartOffset if there are fewer. With hasMore, the newest are on later pages.'}
                       limit: {type: integer, format: int64, minimum: 1, description: 'The most records of the page, up to the default of 10000.'}
                       previousTs: {type: string, format: date-time, description: 'The ts of the record before offset, with its microseconds. If the log has another record there, or none yet, the entry gets the error HISTORY_CHANGED. If that record was deleted without keeping its time, as releases before 1.2.0 did, it gets HISTORY_UNKNOWN. At offset 0, it is ignored with a warning.'}
-                      maxBytes: {type: integer, format: int64, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
-                maxWaitMs: {type: integer, format: int64, description: The default is 0.}
-                minBytes: {type: integer, format: int64, description: The default is 1.}
-                maxBytes: {type: integer, format: int64, description: Payload bytes of the whole call.}
+                      maxBytes: {type: integer, format: int64, minimum: 1, description: 'Compressed bytes, up to 8 MiB. The default is 1048576.'}
+                maxWaitMs: {type: integer, format: int64, minimum: 0, description: The default is 0.}
+                minBytes: {type: integer, format: int64, minimum: 0, description: The default is 1.}
+                maxBytes: {type: integer, format: int64, minimum: 1, description: Payload bytes of the whole call.}
                 peek: {type: boolean, description: 'The caller only looks, so the queues can still be reported as no_consumer. The default is false.'}
       responses:
         '200':
@@ -4756,7 +4757,7 @@ paths:
                       queue: {$ref: '#/components/schemas/Name'}
                       since: {$ref: '#/components/schemas/Time'}
                       after: {$ref: '#/components/schemas/Text', description: next of the previous page.}
-                      limit: {type: integer, format: int64, description: The default is 1000.}
+                      limit: {type: integer, format: int64, minimum: 1, description: The default is 1000.}
       responses:
         '200':
           description: OK
@@ -4826,8 +4827,8 @@ paths:
                     count: {type: integer, minimum: 1, maximum: 4096}
                     index: {type: integer, minimum: 0, maximum: 4095}
                     queues: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/Name'}, description: Other queues are read whole.}
-                maxRecords: {type: integer, format: int64, minimum: 0, description: 'The default is 1000, and the most 10000.'}
-                maxBytes: {type: integer, format: int64, minimum: 0, description: 'Of payloads and headers. The default is 1 MiB, and the most 16 MiB.'}
+                maxRecords: {type: integer, format: int64, minimum: 1, description: 'The default is 1000, and the most 10000.'}
+                maxBytes: {type: integer, format: int64, minimum: 1, description: 'Of payloads and headers. The default is 1 MiB, and the most 16 MiB.'}
                 maxWaitMs: {type: integer, format: int64, minimum: 0, description: 'The wait for a match. The default is 0, and the most 30000.'}
       responses:
         '200':
@@ -5233,7 +5234,7 @@ paths:
                 query_id: {type: string, format: uuid}
                 untouched_for_ms: {type: integer, format: int64, minimum: 0}
                 after: {type: string, format: uuid}
-                limit: {type: integer, format: int64, description: The default is 1000.}
+                limit: {type: integer, format: int64, minimum: 1, description: The default is 1000.}
       responses:
         '200':
           description: OK
@@ -5514,8 +5515,8 @@ paths:
       x-access: read
       parameters:
         - {name: search, in: query, description: A part of the subject., schema: {$ref: '#/components/schemas/Name'}}
-        - {name: limit, in: query, description: 'Up to 1,000.', schema: {type: integer, format: int64, default: 100}}
-        - {name: offset, in: query, schema: {type: integer, format: int64, default: 0}}
+        - {name: limit, in: query, description: 'Up to 1,000.', schema: {type: integer, format: int64, minimum: 1, default: 100}}
+        - {name: offset, in: query, schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
       responses:
         '200':
           description: OK
@@ -6663,11 +6664,11 @@ components:
   parameters:
     queueInPath: {name: queue, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     consumerGroup: {name: consumerGroup, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
-    batch: {name: batch, in: query, description: 'Most messages, up to 10,000. The default is 200.', schema: {type: integer, format: int64}}
+    batch: {name: batch, in: query, description: 'Most messages, up to 10,000. The default is 200.', schema: {type: integer, format: int64, minimum: 0}}
     partitions: {name: partitions, in: query, description: Most partitions to claim., schema: {type: integer, format: int64, default: 1}}
-    leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64}}
+    leaseSeconds: {name: leaseSeconds, in: query, description: Overrides the leaseTime of the queue., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647}}
     wait: {name: wait, in: query, description: Wait for messages., schema: {type: boolean, default: false}}
-    timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, default: 30000}}
+    timeout: {name: timeout, in: query, description: Longest wait in milliseconds., schema: {type: integer, format: int64, minimum: 0, default: 30000}}
     consumer: {name: consumer, in: query, schema: {$ref: '#/components/schemas/Consumer'}}
     pollWorkerId:
       name: workerId
@@ -6708,13 +6709,13 @@ components:
     search: {name: search, in: query, description: 'Part of a name, in any letter case.', schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     sort: {name: sort, in: query, description: Order of the rows., schema: {type: string, enum: [name, pending]}}
     count: {name: count, in: query, description: Also count all matching rows., schema: {type: boolean, default: false}}
-    limit: {name: limit, in: query, description: Rows per page., schema: {type: integer, format: int64}}
-    offset: {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, default: 0}}
+    limit: {name: limit, in: query, description: Rows per page., schema: {type: integer, format: int64, minimum: 1}}
+    offset: {name: offset, in: query, description: Rows to skip., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 0}}
     group: {name: group, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/Name'}}
     partition: {name: partition, in: query, description: A partition name., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     queue: {name: queue, in: query, description: A queue name., schema: {$ref: '#/components/schemas/NameOrEmpty'}}
     minutes: {name: minutes, in: query, description: Minutes of history., schema: {type: integer, minimum: 0, maximum: 60, default: 0}}
-    minLagSeconds: {name: minLagSeconds, in: query, description: Least lag to list., schema: {type: integer, format: int64, default: 3600}}
+    minLagSeconds: {name: minLagSeconds, in: query, description: Least lag to list., schema: {type: integer, format: int64, minimum: 0, maximum: 2147483647, default: 3600}}
     groupInPath: {name: group, in: path, required: true, schema: {$ref: '#/components/schemas/Name'}}
     counts: {name: counts, in: query, description: Add skipped and redelivered to the answer., schema: {type: boolean, default: false}}
     deleteMetadata: {name: deleteMetadata, in: query, description: Also delete the subscription., schema: {type: boolean, default: true}}
@@ -6867,7 +6868,7 @@ components:
       additionalProperties: true
     Text: {type: string, pattern: '^[^\x00]*$'}
     Name: {type: string, minLength: 1, maxLength: 512, pattern: '^[^\x00]*$'}
-    AckDelay: {type: number, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause. A value outside 0 to 315,360,000 is moved into that range.'}
+    AckDelay: {type: number, minimum: 0, maximum: 315360000, description: 'With failed or retry: the message returns after this time, in place of the queue''s pause.'}
     Suspension:
       type: object
       properties:
@@ -7134,9 +7135,9 @@ components:
         queue: {$ref: '#/components/schemas/Name'}
         queues: {$ref: '#/components/schemas/QueueList'}
         partition: {$ref: '#/components/schemas/Name'}
-        batch: {type: integer, format: int64}
+        batch: {type: integer, format: int64, minimum: 0}
         partitions: {type: integer, format: int64}
-        leaseSeconds: {type: integer, format: int64}
+        leaseSeconds: {type: integer, format: int64, minimum: 0, maximum: 2147483647}
         autoAck: {type: boolean}
         commitOnDelivery: {type: boolean}
         subscriptionMode: {type: string, enum: [all, new]}
@@ -7157,9 +7158,9 @@ components:
         properties:
           queue: {$ref: '#/components/schemas/Name'}
           consumerGroup: {$ref: '#/components/schemas/Name'}
-          batch: {type: integer, format: int64}
+          batch: {type: integer, format: int64, minimum: 0}
           partitions: {type: integer, format: int64}
-          leaseSeconds: {type: integer, format: int64}
+          leaseSeconds: {type: integer, format: int64, minimum: 0, maximum: 2147483647}
           batchRetries: {type: boolean}
     AckAnswerWithNext:
       type: object
@@ -7220,8 +7221,8 @@ components:
       properties:
         namespace: {$ref: '#/components/schemas/NameOrEmpty'}
         task: {$ref: '#/components/schemas/NameOrEmpty'}
-        leaseTime: {type: integer, format: int32}
-        retryLimit: {type: integer, format: int32}
+        leaseTime: {type: integer, minimum: 0, maximum: 2147483647}
+        retryLimit: {type: integer, minimum: 0, maximum: 2147483647}
         profile: {type: string, enum: [none, jobs]}
         spread: {type: integer, minimum: 0, maximum: 4096}
         retryMode: {type: string, enum: [inOrder, later]}
@@ -7230,22 +7231,22 @@ components:
         leaseScope: {type: string, enum: [partition, message]}
         retryScope: {type: string, enum: [batch, message]}
         maxDeliveries: {type: integer, minimum: 0, maximum: 1000000}
-        retryDelay: {type: integer, format: int32}
+        retryDelay: {type: integer, minimum: 0, maximum: 2147483647}
         retryBackoff: {type: integer, minimum: 1, maximum: 100}
         retryDelayMax: {type: integer, minimum: 1, maximum: 2147483647}
-        maxSize: {type: integer, format: int32}
-        priority: {type: integer, format: int32}
+        maxSize: {type: integer, minimum: 0, maximum: 2147483647}
+        priority: {type: integer, minimum: -2147483648, maximum: 2147483647}
         deadLetterQueue: {type: boolean}
         dlqAfterMaxRetries: {type: boolean}
         retentionEnabled: {type: boolean}
-        retentionSeconds: {type: integer, format: int32}
-        completedRetentionSeconds: {type: integer, format: int32}
-        maxWaitTimeSeconds: {type: integer, format: int32}
+        retentionSeconds: {type: integer, minimum: 0, maximum: 2147483647}
+        completedRetentionSeconds: {type: integer, minimum: 0, maximum: 2147483647}
+        maxWaitTimeSeconds: {type: integer, minimum: 0, maximum: 2147483647}
         retentionBytes: {type: integer, minimum: 0, maximum: 9007199254740991}
         retentionKeepLast: {type: integer, minimum: 0, maximum: 2147483647}
-        dedupWindowSeconds: {type: integer, format: int32}
-        delayedProcessing: {type: integer, format: int32}
-        windowBuffer: {type: integer, format: int32}
+        dedupWindowSeconds: {type: integer, minimum: 0, maximum: 2147483647}
+        delayedProcessing: {type: integer, minimum: 0, maximum: 2147483647}
+        windowBuffer: {type: integer, minimum: 0, maximum: 2147483647}
         minPopWaitTime: {type: integer, format: int32}
         encryptionEnabled: {type: boolean}
         protected: {type: boolean}
@@ -7262,7 +7263,7 @@ components:
         start: {type: string, enum: [now, all]}
         dedupBy: {type: string, enum: [transactionId, message], description: 'Without it, a copy whose transactionId is taken gets ID~MESSAGEID. With message, every copy does. With transactionId, such a match gets no copy.'}
         sqs: {type: object, readOnly: true, description: The attributes and tags of the SQS endpoint. A request may send back what an answer had.}
-        ttl: {type: integer, format: int32}
+        ttl: {type: integer, minimum: 0, maximum: 2147483647}
         retentionSinkHold: {type: string, maxLength: 0, pattern: '^[^\x00]*$'}
         retentionSinkHoldMaxSeconds: {type: integer, minimum: 60, maximum: 31536000}
       description: queues.md explains each option. In a request, null restores the default, and a duration or a size may be text with a unit, such as 1h30m or 5GB.
@@ -7525,13 +7526,13 @@ components:
     GroupOptions:
       type: object
       properties:
-        leaseTime: {type: [integer, 'null'], format: int32}
+        leaseTime: {type: [integer, 'null'], minimum: 1, maximum: 2147483647}
         maxConcurrency: {type: [integer, 'null'], minimum: 0, maximum: 1000000}
         rateLimit: {anyOf: [{$ref: '#/components/schemas/RateLimit'}, {const: false}, {type: 'null'}], description: 'With false, the group has no limit.'}
-        retryLimit: {type: [integer, 'null'], format: int32}
+        retryLimit: {type: [integer, 'null'], minimum: 0, maximum: 2147483647}
         retryMode: {type: [string, 'null'], enum: [inOrder, later, null]}
         retryScope: {type: [string, 'null'], enum: [batch, message, null]}
-        retryDelay: {type: [integer, 'null'], format: int32}
+        retryDelay: {type: [integer, 'null'], minimum: 0, maximum: 2147483647}
         retryBackoff: {type: [integer, 'null'], minimum: 1, maximum: 100}
         retryDelayMax: {type: [integer, 'null'], minimum: 1, maximum: 2147483647}
         maxDeliveries: {type: [integer, 'null'], minimum: 0, maximum: 1000000}

@@ -78,6 +78,20 @@ void input_refuse_in(struct input *input, const char *fmt, ...)
     input->refusal = arena_cstr(input->arena, slice_of(text));
 }
 
+int64_t input_range(const char *name, int64_t value, int64_t low, int64_t high)
+{
+    if (value >= low && value <= high)
+        return value;
+    input_refuse("%s must be from %lld to %lld, found %lld", name, (long long)low, (long long)high,
+                 (long long)value);
+    return value < low ? low : high;
+}
+
+int64_t input_cap(const char *name, int64_t value, int64_t low, int64_t high)
+{
+    return value > high ? input_clamp(name, value, low, high) : input_range(name, value, low, high);
+}
+
 int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high)
 {
     if (value < low) {

@@ -64,7 +64,15 @@ void input_refuse_in(struct input *input, const char *fmt, ...) PRINTF_LIKE(2, 3
 #define input_ignore(...) input_ignore_in(input_current(), __VA_ARGS__)
 #define input_refuse(...) input_refuse_in(input_current(), __VA_ARGS__)
 
-/* Returns the nearest value from low to high, and warns if that is not the value given. */
+/* These three return the nearest value from low to high. The first refuses any other value. */
+int64_t input_range(const char *name, int64_t value, int64_t low, int64_t high);
+
+/* For the most that a client wants: a page, a batch, a wait or an extension. Queen MQ's libraries
+ * know no maximum for these, so a larger value only warns. A smaller one is refused, because 0 or
+ * -1 may mean "no limit" to its sender. */
+int64_t input_cap(const char *name, int64_t value, int64_t low, int64_t high);
+
+/* Only warns. Use it only where Queen MQ's libraries send or promise a value below low. */
 int64_t input_clamp(const char *name, int64_t value, int64_t low, int64_t high);
 
 /* Records that the parameter at this position of the query was read. */

@@ -65,6 +65,7 @@ enum route_flag {
     ROUTE_NO_DELETE_GUARD = 1 << 2, /* a DELETE that is checked by `change`, not by `deletion` */
     ROUTE_QUEUE_FIRST = 1 << 3,     /* for `change`: the path names a queue, but no group */
     ROUTE_WHILE_SUSPENDED = 1 << 4, /* a suspended tenant may call it too */
+    ROUTE_HAS_PAYLOADS = 1 << 5,    /* a route of control whose body may be as large as a push */
 };
 
 /* A row says everything about its route. It names the members from `reach` on, and leaves out those
@@ -118,10 +119,10 @@ static const struct route routes[] = {
      .change = {.has_dry_run = true, .field = FIELD_MODE}},
     {"GET", "api/v1/export", ACCESS_READ, WORK_REPORT, queue_file_handle_export, .reach = BY_QUEUE},
     {"POST", "api/v1/apply", ACCESS_READ_WRITE, WORK_BULK, queue_file_handle_apply,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT,
+     .reach = BY_QUEUE, .flags = ROUTE_HAS_PAYLOADS, .conditions = CONDITIONS_REFUSED_UPSERT,
      .change = {TARGET_QUEUES, .has_dry_run = true}},
     {"POST", "api/v1/definitions", ACCESS_READ_WRITE, WORK_CONTROL, definitions_handle_apply,
-     .reach = BY_QUEUE, .conditions = CONDITIONS_REFUSED_UPSERT},
+     .reach = BY_QUEUE, .flags = ROUTE_HAS_PAYLOADS, .conditions = CONDITIONS_REFUSED_UPSERT},
     {"POST", "api/v1/definitions/create", ACCESS_WRITE, WORK_CONTROL, definitions_handle_create,
      .reach = BY_QUEUE},
     {"DELETE", "api/v1/resources/queues/:", ACCESS_ADMIN, WORK_BULK, queue_handle_delete,
@@ -164,7 +165,7 @@ static const struct route routes[] = {
     {"POST", "api/v1/workers/:", ACCESS_READ_WRITE, WORK_CONTROL, workers_handle_heartbeat,
      .reach = BY_GRANT, .conditions = CONDITIONS_IGNORED},
     {"POST", "api/v1/workers/:/definitions", ACCESS_READ_WRITE, WORK_CONTROL,
-     definitions_handle_worker, .reach = BY_QUEUE_FOR_WORKER,
+     definitions_handle_worker, .reach = BY_QUEUE_FOR_WORKER, .flags = ROUTE_HAS_PAYLOADS,
      .conditions = CONDITIONS_REFUSED_UPSERT},
     {"GET", "api/v1/resources/timers", ACCESS_READ, WORK_REPORT, dashboard_handle_timers,
      .reach = BY_QUEUE},
@@ -286,8 +287,8 @@ static const struct route routes[] = {
     {"GET", "api/v1/schedules/:", ACCESS_READ, WORK_REPORT, schedules_handle_list_queue,
      .reach = BY_QUEUE},
     {"PUT", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_put,
-     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST, .conditions = CONDITIONS_READ,
-     .change = {.lacks = STRAY_APPEND}},
+     .reach = BY_QUEUE, .flags = ROUTE_QUEUE_FIRST | ROUTE_HAS_PAYLOADS,
+     .conditions = CONDITIONS_READ, .change = {.lacks = STRAY_APPEND}},
     {"GET", "api/v1/schedules/:/*", ACCESS_READ, WORK_CONTROL, schedules_handle_get,
      .reach = BY_QUEUE},
     {"DELETE", "api/v1/schedules/:/*", ACCESS_READ_WRITE, WORK_CONTROL, schedules_handle_delete,
@@ -554,12 +555,14 @@ void routes_screen(struct worker *w, struct request *r)
         routes_admit(r);
 }
 
-/* A GET, a pop or a fetch carries no payload. The longest list has 1,024 entries with two names,
- * which take 6 MiB if every byte is escaped. */
+/* A GET, a pop, a fetch or a call of control carries no payload. The longest list has 1,024 entries
+ * with two names, which take 6 MiB if every byte is escaped. */
 static bool route_takes_body(const struct route *route, uint64_t bytes)
 {
-    return bytes <= 8 << 20 ||
-           (strcmp(route->method, "GET") != 0 && work_rules(route->work)->kind != CLASS_WAITING);
+    if (bytes <= 8 << 20 || (route->flags & ROUTE_HAS_PAYLOADS))
+        return true;
+    enum request_class kind = work_rules(route->work)->kind;
+    return strcmp(route->method, "GET") != 0 && kind != CLASS_WAITING && kind != CLASS_REPORTING;
 }
 
 static bool route_is_of_tenant(const struct route *route)

@@ -45,6 +45,7 @@ const BEYOND_SCHEMA = [
     // The offset of a seek
     'the end of the partition', 'offset needs a partition',
     // The name and the options of the queue
+    'no white space at its start',
     'schedule .*: queue is empty', 'flow needs a job queue', 'expectedOffset needs a partition', 'needs an expectedOffset', 'previousTs has no record', 'previousTs belongs in', 'partitionId and expectedPartitionId differ', 'the queue has the option spread',
     // The grammar of conditions, the other queues that a reader names, and the options that need from
     'bad_where', 'bad body: where', 'bad_source', 'source_not_found', 'route_loop', 'needs from', 'does not belong in a definition', 'from needs a queue with a name',

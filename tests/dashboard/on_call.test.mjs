@@ -228,7 +228,10 @@ describe('dashboard on call', () => {
     it('creates a queue with a field for every option, and sends only those that were set', async () => {
         await ui.visit('queues');
         await ui.press('Create a queue');
-        await ui.type('Name', 'busy');
+        await ui.type('Name', '  ');
+        await ui.press('Create');
+        await ui.sees('needs a name', ui.dialog);
+        await ui.type('Name', 'busy ');
         assert.deepEqual(await page.locator('.option code').allInnerTexts(), (await api('resources/queue-options')).options.map(({ name }) => name));
         await ui.type('leaseTime', '45');
         await ui.press('Create');

@@ -13,12 +13,8 @@ void ack_item_set_delay(struct ack_item *item, double seconds)
     if (item->status != ACK_FAILED && item->status != ACK_RETRY) {
         if (seconds != 0)
             input_refuse("delaySeconds needs the status failed or retry");
-    } else if (seconds < 0) {
-        input_warn("delaySeconds was raised to the minimum, 0");
-        item->delay_ms = 0;
-    } else if (seconds > DELAY_MAX_SECONDS) {
-        input_warn("delaySeconds was lowered to the maximum, %d", DELAY_MAX_SECONDS);
-        item->delay_ms = (int64_t)DELAY_MAX_SECONDS * 1000;
+    } else if (seconds < 0 || seconds > DELAY_MAX_SECONDS) {
+        input_refuse("delaySeconds must be from 0 to %d", DELAY_MAX_SECONDS);
     } else {
         item->delay_ms = (int64_t)(seconds * 1000 + 0.999);
     }

@@ -92,7 +92,7 @@ static bool lease_seconds(struct request *r, int64_t *out, struct err *err)
     } else if (!json_field_number(seconds, "seconds", request_arena(r), &wanted, err)) {
         return false;
     }
-    *out = input_clamp("seconds", lease_round_up(wanted), 1, RENEW_MAX_SECONDS);
+    *out = input_cap("seconds", lease_round_up(wanted), 1, RENEW_MAX_SECONDS);
     return true;
 }
 

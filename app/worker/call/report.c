@@ -56,8 +56,7 @@ bool report_query(struct report *report, const char *const *names, size_t count,
     return true;
 }
 
-static bool report_number(struct report *report, const char *name, int64_t dflt, int64_t least,
-                          int64_t most, size_t at)
+static bool report_number(struct report *report, const char *name, int64_t dflt, size_t at)
 {
     struct err err;
     int64_t value = dflt;
@@ -65,18 +64,24 @@ static bool report_number(struct report *report, const char *name, int64_t dflt,
         request_answer_error(report->call.r, 400, "%s", err.text);
         return false;
     }
-    report->call.number[at] = input_clamp(name, value, least, most);
+    report->call.number[at] = value;
     return true;
 }
 
 bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at)
 {
-    return report_number(report, "limit", dflt, 1, most, at);
+    if (!report_number(report, "limit", dflt, at))
+        return false;
+    report->call.number[at] = input_cap("limit", report->call.number[at], 1, most);
+    return true;
 }
 
 bool report_offset(struct report *report, const char *name, size_t at)
 {
-    return report_number(report, name, 0, 0, INT32_MAX, at);
+    if (!report_number(report, name, 0, at))
+        return false;
+    report->call.number[at] = input_range(name, report->call.number[at], 0, INT32_MAX);
+    return true;
 }
 
 bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first)

@@ -22,14 +22,13 @@ struct report *report_new(struct worker *w, struct request *r,
 [[nodiscard]] bool report_query(struct report *report, const char *const *names, size_t count,
                                 size_t first);
 
-/* Reads limit (cut to 1 .. most) into call.number[at]. False: refused and answered. */
+/* Reads limit (from 1, cut to most) into call.number[at]. False: refused and answered. */
 [[nodiscard]] bool report_limit(struct report *report, int64_t dflt, int64_t most, size_t at);
 
 /* Reads how many rows to skip into call.number[at]. False: refused and answered. */
 [[nodiscard]] bool report_offset(struct report *report, const char *name, size_t at);
 
-/* Reads limit (cut to 1 .. most) and offset into call.number[first] and [first + 1]. False: refused
- * and answered. */
+/* Reads both into call.number[first] and [first + 1]. False: refused and answered. */
 [[nodiscard]] bool report_page(struct report *report, int64_t dflt, int64_t most, size_t first);
 
 /* Reads true or false into call.number[at]. Any other value refuses the request. */

@@ -8,6 +8,7 @@
 #include "worker/access/gate.h"
 #include "worker/call/confirm.h"
 #include "worker/call/report.h"
+#include "worker/control/option_size.h"
 #include "worker/control/queue_admin.h"
 
 PG_STATEMENT(configure_statement, "group_configure",
@@ -62,6 +63,8 @@ void group_handle_configure(const struct route_call *c)
     struct err err;
     struct slice body;
     bool dry_run = false;
+    if (!option_size_admit(c->r))
+        return;
     if (!configure_read(c->r, &body, &dry_run, &err)) {
         request_answer_error(c->r, 400, "bad body: %s", err.text);
         return;

@@ -108,7 +108,7 @@ void groups_handle_lagging(const struct route_call *c)
         request_answer_error(c->r, 400, "%s", err.text);
         return;
     }
-    report->call.number[0] = input_clamp("minLagSeconds", seconds, 0, INT32_MAX);
+    report->call.number[0] = input_range("minLagSeconds", seconds, 0, INT32_MAX);
     report->call.number[3] = may_see_lease_ids(c);
     if (report_page(report, REPORT_ROWS, REPORT_ROWS, 1))
         report_start(report);

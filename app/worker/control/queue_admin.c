@@ -15,6 +15,7 @@
 #include "worker/access/gate.h"
 #include "worker/call/confirm.h"
 #include "worker/control/option_names.h"
+#include "worker/control/option_size.h"
 #include "worker/control/reader_options.h"
 #include "worker/core/payload.h"
 #include "worker/wait/wake.h"
@@ -183,7 +184,7 @@ void configure_handle(const struct route_call *c)
     /* It would pause every group and partition. */
     const struct change_rule of_pause = {TARGET_PARTITIONS, .has_dry_run = true,
                                          .field = FIELD_MODE};
-    if (configure_pauses(r) && !change_guard_admit(c, of_pause))
+    if (!option_size_admit(r) || (configure_pauses(r) && !change_guard_admit(c, of_pause)))
         return;
     struct reader_fault fault = {0};
     bool dry_run = false;

@@ -30,8 +30,8 @@ bool listing_read_page(struct request *r, struct slice query, int64_t default_li
         request_answer_error(r, 400, "%s", err.text);
         return false;
     }
-    *limit = input_clamp("limit", *limit, 1, LISTING_MAX_LIMIT);
-    *offset = input_clamp("offset", *offset, 0, INT32_MAX);
+    *limit = input_cap("limit", *limit, 1, LISTING_MAX_LIMIT);
+    *offset = input_range("offset", *offset, 0, INT32_MAX);
     return true;
 }
 

@@ -12,7 +12,7 @@ enum { LISTING_MAX_LIMIT = 1000 };
 [[nodiscard]] bool listing_read_text(struct request *r, struct slice query, const char *name,
                                      struct slice *out);
 
-/* limit, cut to 1 .. LISTING_MAX_LIMIT, and offset. False: refused and answered. */
+/* limit, from 1 and cut to LISTING_MAX_LIMIT, and offset. False: refused and answered. */
 [[nodiscard]] bool listing_read_page(struct request *r, struct slice query, int64_t default_limit,
                                      int64_t *limit, int64_t *offset);
 

@@ -214,8 +214,8 @@ static bool pop_read(struct ephemeral_pop *pop, const struct route_call *c, stru
         !uri_param_bool(query, "commitOnDelivery", &commit, err))
         return false;
     pop->auto_ack |= commit;
-    pop->batch = input_clamp("batch", pop->batch, 1, EPHEMERAL_MAX_BATCH);
-    pop->timeout_ms = input_clamp("timeout", pop->timeout_ms, 0, c->w->settings.pop_max_timeout_ms);
+    pop->batch = input_cap("batch", pop->batch, 1, EPHEMERAL_MAX_BATCH);
+    pop->timeout_ms = input_cap("timeout", pop->timeout_ms, 0, c->w->settings.pop_max_timeout_ms);
     return ephemeral_check_name("partition", &pop->partition, "", err) &&
            ephemeral_check_name("group", &pop->group, QUEUE_MODE_GROUP, err);
 }

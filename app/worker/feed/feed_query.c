@@ -157,9 +157,9 @@ static bool limit_read(struct json_value value, const char *field, int64_t low, 
 {
     if (!json_field_int(value, field, limit, err))
         return false;
-    if (*limit < 0)
+    if (*limit < low)
         return err_set(err, "%s must be from %" PRId64 " to %" PRId64, field, low, high);
-    *limit = input_clamp(field, *limit, low, high);
+    *limit = input_cap(field, *limit, low, high);
     return true;
 }
 

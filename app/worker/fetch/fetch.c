@@ -277,7 +277,7 @@ static int64_t entry_read_limit(struct json_value value)
     int64_t limit = ENTRY_MAX_RECORDS;
     struct err err;
     if (json_field_int(value, "limit", &limit, &err) && limit > 0)
-        return input_clamp("limit", limit, 1, ENTRY_MAX_RECORDS);
+        return input_cap("limit", limit, 1, ENTRY_MAX_RECORDS);
     input_refuse("limit must be a whole number from 1 to %d", ENTRY_MAX_RECORDS);
     return ENTRY_MAX_RECORDS;
 }
@@ -331,7 +331,7 @@ static int entry_read(struct request *r, struct json_iter *it, struct fetch_entr
         !json_field_int(max_bytes, "maxBytes", &entry->max_bytes, err))
         return 400;
     entry->limit = entry_read_limit(limit);
-    entry->max_bytes = input_clamp("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
+    entry->max_bytes = input_cap("maxBytes", entry->max_bytes, 1, ENTRY_MAX_BYTES);
     entry->has_partition_id = entry_read_partition_id(r, partition_id, &entry->partition_id);
     struct fetch_source *source = &entry->source;
     int status = fetch_read_source(r, queue, partition, false, source, err);
@@ -360,9 +360,9 @@ static bool fetch_read_body(struct fetch *fetch, struct slice body, struct json_
         !json_field_int(max_bytes, "maxBytes", &fetch->max_bytes, err) ||
         !json_field_bool(peek, "peek", &fetch->peek, err))
         return false;
-    fetch->wait_ms = input_clamp("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
-    fetch->max_bytes = input_clamp("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
-    fetch->min_bytes = input_clamp("minBytes", fetch->min_bytes, 0, fetch->max_bytes);
+    fetch->wait_ms = input_cap("maxWaitMs", fetch->wait_ms, 0, FETCH_MAX_WAIT_MS);
+    fetch->max_bytes = input_cap("maxBytes", fetch->max_bytes, 1, FETCH_MAX_BYTES);
+    fetch->min_bytes = input_cap("minBytes", fetch->min_bytes, 0, fetch->max_bytes);
     return true;
 }
 

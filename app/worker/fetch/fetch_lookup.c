@@ -80,7 +80,7 @@ static int changed_copy(struct request *r, struct json_iter *it, struct buf *out
     entry_write_text(out, "since", time);
     entry_write_text(out, "after", cursor);
     BUF_PUT_LITERAL(out, ",\"limit\":");
-    buf_put_int(out, input_clamp("limit", page, 1, CHANGED_MAX_PAGE));
+    buf_put_int(out, input_cap("limit", page, 1, CHANGED_MAX_PAGE));
     return status;
 }
 

@@ -40,7 +40,7 @@ void flow_handle_get(const struct route_call *c)
         return;
     }
     report->call.text[0] = scope_stored_name(scope_of(c->r), report->call.text[0]);
-    report->call.number[0] = input_clamp("limit", limit, 0, LISTING_MAX_LIMIT);
+    report->call.number[0] = input_cap("limit", limit, 0, LISTING_MAX_LIMIT);
     report->call.render = page_render;
     report_start(report);
 }

@@ -178,8 +178,8 @@ void jobs_handle_list(const struct route_call *c)
         return;
     if (list->cause.n > 0 && !slice_is(state, "retrying") && !slice_is(state, "cancelled"))
         input_refuse("cause needs the state retrying or cancelled");
-    list->count_limit = input_clamp("countLimit", list->count_limit, 0, INT32_MAX);
-    list->limit = input_clamp("limit", list->limit, 0, LISTING_MAX_LIMIT);
+    list->count_limit = input_range("countLimit", list->count_limit, 0, INT32_MAX);
+    list->limit = input_cap("limit", list->limit, 0, LISTING_MAX_LIMIT);
     list->state = state.n > 0 ? state_index(state) : 0;
     list->state_count = state.n > 0 ? 1 : STATE_COUNT;
     if (list->state == STATE_COUNT)

@@ -201,7 +201,7 @@ static int64_t show_read_timeout(const struct settings *s)
                                                                     : s->pop_max_timeout_ms;
     else if (!has_wait) /* a generated client sends its default beside wait=false */
         input_refuse("timeout needs wait=true");
-    return wait ? input_clamp("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
+    return wait ? input_cap("timeout", timeout, 0, s->pop_max_timeout_ms) : 0;
 }
 
 /* False: refused and answered. */

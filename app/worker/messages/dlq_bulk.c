@@ -293,7 +293,7 @@ static int bulk_read(struct bulk *bulk, struct err *err)
         (void)err_set(err, "bad body: startAt must be the id that a step returned as next");
         return 400;
     }
-    bulk->limit = input_clamp("limit", bulk->limit, 1, BULK_MAX_LIMIT);
+    bulk->limit = input_cap("limit", bulk->limit, 1, BULK_MAX_LIMIT);
     int status = 0;
     for (size_t i = 0; i < DLQ_FILTERS && status == 0; i++)
         status = bulk_read_filter(&bulk->admin, i, filters[i], err);

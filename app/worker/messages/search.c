@@ -250,7 +250,7 @@ static bool search_read(struct search_call *call, struct slice query, struct err
         !search_read_identity(call, query, err) || !uri_param_int(query, "limit", &limit, err) ||
         !uri_param_text(query, "cursor", scan->arena, &cursor, err))
         return false;
-    scan->limit = (size_t)input_clamp("limit", limit, 1, SEARCH_MAX_HITS);
+    scan->limit = (size_t)input_cap("limit", limit, 1, SEARCH_MAX_HITS);
     if (!uri_param_bool(query, "includeWaiting", &call->include_waiting, err))
         return false;
     if (call->include_waiting)

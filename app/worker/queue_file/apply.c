@@ -182,7 +182,8 @@ static void write_build(struct pg_job *job, struct pg_params *params)
     PG_ARRAY(params, PG_TIMESTAMPTZ, apply->file.schedule_count,
              apply->file.schedules[i].same_us - CLOCK_PG_EPOCH_US);
     param_caller_may(job, params, ACCESS_ADMIN);
-    PG_ARRAY(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].groups.raw);
+    PG_ARRAY_IF(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].lists_groups,
+                apply->file.queues[i].groups.raw);
     PG_ARRAY(params, PG_TEXT, apply->file.queue_count, apply->file.queues[i].filters_json);
 }
 

@@ -4,12 +4,13 @@
 #include "wire/json_field.h"
 #include "wire/json_write.h"
 #include "wire/time_zone.h"
+#include "worker/control/option_size.h"
 #include "worker/core/payload.h"
 
 #include <stdlib.h>
 
 /* One transaction holds them all. */
-enum { QUEUES_MAX = 1000, GROUPS_MAX = 2000, SCHEDULES_MAX = 10000 };
+enum { QUEUES_MAX = 1000, GROUPS_MAX = 2000, SCHEDULES_MAX = 10000, OPTION_BYTES_MAX = 8 << 20 };
 
 #define FILE_FORM                                                                                  \
     "{\"queues\":{\"mail\":{\"options\":{\"leaseTime\":60},"                                       \
@@ -148,6 +149,8 @@ static int group_read(struct file_queue *queue, struct buf *groups, struct arena
         !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
         !object_check(&options, "options", err))
         return 400;
+    if (!option_size_check("options", options, err))
+        return 413;
     buf_printf(groups, "%s%.*s:%.*s", groups->n > 1 ? "," : "", SLICE_WHOLE(key.raw),
                SLICE_WHOLE(options.raw));
     if (filter.where.type != JSON_ABSENT || json_present(filter.start) ||
@@ -182,11 +185,15 @@ static int queue_read(struct file_queue *queue, struct request *r, struct json_v
     const struct json_field fields[] = {
         {"options", &queue->options}, {"groups", &queue->groups}, {"schedules", &queue->schedules}};
     if (!json_string(key, request_arena(r), &queue->name, err) ||
-        !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err) ||
-        !object_check(&queue->options, "options", err) ||
+        !json_field_pick(json_field_as_object(value), JSON_FIELDS(fields), err))
+        return 400;
+    queue->lists_groups = json_present(queue->groups);
+    if (!object_check(&queue->options, "options", err) ||
         !object_check(&queue->groups, "groups", err) ||
         !object_check(&queue->schedules, "schedules", err))
         return 400;
+    if (!option_size_check("options", queue->options, err))
+        return 413;
     int status = groups_read(queue, request_arena(r), err);
     return status != 0 ? status : scope_queue_or_empty(scope_of(r), &queue->name, err);
 }
@@ -196,7 +203,7 @@ static int queues_read(struct contents *file, const struct admin_call *call,
 {
     struct arena *arena = request_arena(call->r);
     struct json_value key, value;
-    size_t count = object_size(queues), schedules = 0;
+    size_t count = object_size(queues), schedules = 0, option_bytes = 0;
     if (count > QUEUES_MAX)
         return fault_too_many("queues", count, QUEUES_MAX, err);
     file->queues = arena_zarray(arena, count + 1, sizeof *file->queues);
@@ -207,7 +214,10 @@ static int queues_read(struct contents *file, const struct admin_call *call,
             return fault_at(status, "queue", json_prose(key, arena), err);
         file->group_count += object_size(queue->groups);
         schedules += object_size(queue->schedules);
+        option_bytes += queue->options.raw.n + queue->groups.raw.n;
     }
+    if (option_bytes > OPTION_BYTES_MAX)
+        return fault_too_many("bytes of options", option_bytes, OPTION_BYTES_MAX, err);
     if (file->group_count > GROUPS_MAX)
         return fault_too_many("groups", file->group_count, GROUPS_MAX, err);
     if (schedules > SCHEDULES_MAX)

@@ -14,6 +14,7 @@ struct file_queue {
     struct slice name; /* stored */
     struct json_value options, schedules;
     struct json_value groups; /* an object with the options of each group */
+    bool lists_groups;        /* otherwise its groups stay as they are */
     struct file_filter *filters;
     size_t filter_count;
     /* The caller sets these. */

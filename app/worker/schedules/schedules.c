@@ -144,7 +144,7 @@ static void list_start(const struct route_call *c, struct slice queue, struct sl
         return;
     }
     call->text[LIST_QUEUE] = queue;
-    call->number[0] = input_clamp("limit", limit, 1, LISTING_MAX_LIMIT);
+    call->number[0] = input_cap("limit", limit, 1, LISTING_MAX_LIMIT);
     call->render = list_render;
     admin_call_start(call);
 }

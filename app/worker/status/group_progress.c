@@ -64,6 +64,6 @@ void group_progress_handle_lag(const struct route_call *c)
         request_answer_error(c->r, 400, "%s", err.text);
         return;
     }
-    report->call.number[0] = input_clamp("minutes", minutes, 1, HISTORY_MAX_MINUTES);
+    report->call.number[0] = input_range("minutes", minutes, 1, HISTORY_MAX_MINUTES);
     report_start(report);
 }

@@ -128,7 +128,7 @@ void streams_handle_state_partitions(const struct route_call *c)
         request_answer_error(c->r, 400, "%s", err.text);
         return;
     }
-    call->number[1] = input_clamp("limit", page, 1, PARTITIONS_PER_CALL);
+    call->number[1] = input_cap("limit", page, 1, PARTITIONS_PER_CALL);
     call->pg.reads = true;
     report_start(report);
 }

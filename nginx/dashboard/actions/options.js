@@ -60,7 +60,9 @@ export async function createQueue() {
         title: 'Create a queue',
         body: [field('Name', 'queue', { required: true }), el('p', 'muted', 'An empty field takes the default.'), element],
         confirm: 'Create',
-        async run({ queue }) {
+        async run(values) {
+            const queue = values.queue.trim();
+            if (!queue) throw new Error('The queue needs a name.');
             const { warning } = await configureWithConsent({ queue, mode: 'create', options: changes() });
             return () => {
                 addEventListener('hashchange', () => report(`Created ${queue}.`, warning), { once: true });

@@ -1,16 +1,15 @@
 -- configure_integer_v1: the whole number in an option, or in a field of one. Text is read by
 -- configure_number_v1.
 --
--- Parameters: p_refuse  a number outside the range is an error; otherwise it is moved into the
---                 range
---             p_unit    what it counts
+-- Parameters: p_tolerated  the numbers that are moved into the range; NULL = none
+--             p_unit       what it counts
 -- Raises:     SQLSTATE 22023, with a text that starts with p_name
 create or replace function queen.configure_integer_v1(
     p_name text,
     p_value jsonb,
     p_low bigint,
     p_high bigint,
-    p_refuse boolean,
+    p_tolerated int8range,
     p_unit text default null
 )
 returns jsonb
@@ -50,7 +49,7 @@ begin
             left(p_value #>> '{}', 64)
             using errcode = '22023';
     end if;
-    if p_refuse and v_number not between p_low and p_high then
+    if v_number not between p_low and p_high and (p_tolerated @> v_number::bigint) is not true then
         raise exception '% must be from % to %, found %', p_name, p_low, p_high, trunc(v_number)
             using errcode = '22023';
     end if;

@@ -39,7 +39,7 @@ begin
             || jsonb_build_object(
                 v_field.name, queen.configure_integer_v1(
                     p_option || '.' || v_field.name, p_value -> v_field.name, v_field.min,
-                    v_field.max, true, v_field.unit));
+                    v_field.max, null, v_field.unit));
     end loop;
     return v_rate;
 end

@@ -15,7 +15,7 @@ begin
     case p_spec.type
     when 'integer' then
         return queen.configure_integer_v1(
-            p_spec.option, p_value, p_spec.low, p_spec.high, p_spec.refuse, p_spec.unit);
+            p_spec.option, p_value, p_spec.low, p_spec.high, p_spec.tolerated, p_spec.unit);
     when 'rate' then
         return queen.configure_rate_v1(p_spec.option, p_value, p_spec.fields);
     when 'boolean' then

@@ -57,6 +57,7 @@ begin
     v_new := case c_mode when 'merge' then v_old else '{}' end;
     for v_spec in select * from queen.queue_options_v1() as spec where c_sent ? spec.option loop
         perform queen.group_option_check_v1(v_spec);
+        v_spec.tolerated := null;
         v_new := v_new - v_spec.col;
         continue when c_sent -> v_spec.option = 'null';
         v_new := v_new

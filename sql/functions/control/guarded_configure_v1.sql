@@ -4,7 +4,7 @@
 --             p_strict  the request has Prefer: handling=strict
 -- Returns:    as configure_v2, with the additions of configure_catching_up_v1
 -- Raises:     SQLSTATE 22R05 for where without from, and 22023 for partitionBy or start without it.
---             With p_strict, 22I01 if any option was ignored.
+--             With p_strict, 22I01 if any option was ignored. Those of queue_names_check_v1.
 -- Algorithm:  only the result shows whether the queue is a reader, and what was ignored.
 -- Tables, Locks: those of the two functions
 create or replace function queen.guarded_configure_v1(
@@ -23,6 +23,7 @@ declare
     c_needs_from constant text := '^option ([A-Za-z]+) was ignored, because it needs from';
     v_lost text;
 begin
+    perform queen.queue_names_check_v1(array[p_queue]);
     select *
     into answer, warnings, changed, weakened
     from queen.configure_v2(p_queue, p_body, p_admin, p_checked => true);

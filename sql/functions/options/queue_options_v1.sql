@@ -8,7 +8,8 @@
 --                            the host. An option with null is reported only when set.
 --             unset_value    what applies while it is null, unless the host has a setting for it (host_default_v1)
 --             low, high      the range of an integer, or of a string's bytes; unit says what an integer counts
---             refuse         an integer outside its range is an error; otherwise it is moved into the range
+--             tolerated      an integer outside its range is an error, but these are moved into it,
+--                            because Queen MQ's command line or a test of its libraries sends them
 --             fields         the integers that a rate consists of
 --             is_label       it may stand beside the options object, and a dotted queue name supplies its default
 --             is_kept        mode "replace" leaves it as it is
@@ -19,7 +20,7 @@
 -- Locks:      none
 create or replace function queen.queue_options_v1()
 returns table (option text, col text, type text, default_value jsonb, unset_value jsonb, low bigint, high bigint,
-               unit text, refuse boolean, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
+               unit text, tolerated int8range, choices jsonb, fields jsonb, is_label boolean, is_kept boolean,
                needs_option text, is_unused boolean, instead text, section text, description text,
                place bigint, per_group boolean)
 language sql stable
@@ -31,7 +32,7 @@ as $$
            end,
            o -> 'unset',
            (o ->> 'low')::bigint, coalesce((o ->> 'high')::bigint, case when o ? 'low' then 2147483647 end),
-           o ->> 'unit', o ? 'refuse', o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
+           o ->> 'unit', (o ->> 'tolerated')::int8range, o -> 'choices', o -> 'fields', o ? 'is_label', o ? 'is_kept',
            o ->> 'needs_option', o ? 'is_unused', o ->> 'instead', o ->> 'section',
            o ->> 'description', place, o ? 'per_group'
     from jsonb_array_elements('[
@@ -42,10 +43,10 @@ as $$
          "type": "choice", "unset": "partition", "choices": ["partition", "message"],
          "description": "With message, each message for the partition Default is a job that is leased, acked and retried by itself."},
         {"option": "spread", "col": "spread", "section": "Delivery",
-         "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions", "refuse": true,
+         "type": "integer", "unset": 0, "low": 0, "high": 4096, "unit": "partitions",
          "description": "Messages for the partition Default are spread over this many partitions; 0 turns that off."},
         {"option": "leaseTime", "col": "lease_time", "section": "Delivery", "per_group": true,
-         "type": "integer", "default": 300, "low": 1, "unit": "seconds",
+         "type": "integer", "default": 300, "low": 1, "unit": "seconds", "tolerated": "[0,0]",
          "description": "An unacknowledged batch is delivered again after this time."},
         {"option": "delayedProcessing", "col": "delayed_processing", "section": "Delivery",
          "type": "integer", "default": 0, "low": 0, "unit": "seconds",
@@ -54,14 +55,14 @@ as $$
          "type": "integer", "default": 0, "low": 0, "unit": "seconds",
          "description": "A partition gathers messages this long before it is served, unless 100 have arrived."},
         {"option": "minPopWaitTime", "col": "min_pop_wait_time", "section": "Delivery",
-         "type": "integer", "default": 0, "low": 0, "high": 60000, "unit": "milliseconds",
+         "type": "integer", "default": 0, "low": 0, "high": 60000, "unit": "milliseconds", "tolerated": "(,)",
          "description": "A long poll waits this long for a fuller batch."},
 
         {"option": "paused", "col": "paused", "section": "Limits",
          "type": "boolean", "unset": false, "is_kept": true,
          "description": "No group receives messages, while pushes and acks continue."},
         {"option": "maxConcurrency", "col": "max_concurrency", "section": "Limits", "per_group": true,
-         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "partitions", "refuse": true, "is_kept": true,
+         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "partitions", "is_kept": true,
          "description": "Each group may lease this many partitions at once; 0 means no limit."},
         {"option": "rateLimit", "col": "rate_limit", "section": "Limits", "per_group": true,
          "type": "rate", "is_kept": true,
@@ -82,13 +83,13 @@ as $$
          "type": "integer", "low": 0, "unit": "milliseconds",
          "description": "A partition waits this long after a failure."},
         {"option": "retryBackoff", "col": "retry_backoff", "section": "Failures", "per_group": true,
-         "type": "integer", "unset": 1, "low": 1, "high": 100, "refuse": true,
+         "type": "integer", "unset": 1, "low": 1, "high": 100,
          "description": "Each further wait grows by this factor."},
         {"option": "retryDelayMax", "col": "retry_delay_max", "section": "Failures", "per_group": true,
-         "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds", "refuse": true,
+         "type": "integer", "unset": 300000, "low": 1, "unit": "milliseconds",
          "description": "The wait after a failure stops growing at this length."},
         {"option": "maxDeliveries", "col": "max_deliveries", "section": "Failures", "per_group": true,
-         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "deliveries", "refuse": true,
+         "type": "integer", "unset": 0, "low": 0, "high": 1000000, "unit": "deliveries",
          "description": "A message that crashes its consumer is set aside after this many expired leases; 0 means no limit."},
         {"option": "deadLetterQueue", "col": "dead_letter_queue", "section": "Failures",
          "type": "boolean", "default": true,
@@ -107,14 +108,14 @@ as $$
          "type": "integer", "default": 0, "low": 0, "unit": "seconds", "needs_option": "retentionEnabled",
          "description": "Messages that all groups have consumed are deleted at this age; 0 means never."},
         {"option": "retentionBytes", "col": "retention_bytes", "section": "Retention",
-         "type": "integer", "unset": 0, "low": 0, "high": 9007199254740991, "unit": "bytes", "refuse": true, "is_kept": true,
+         "type": "integer", "unset": 0, "low": 0, "high": 9007199254740991, "unit": "bytes", "is_kept": true,
          "needs_option": "retentionEnabled",
          "description": "The oldest messages are deleted, consumed or not, while the queue stores more than this; 0 means no limit."},
         {"option": "maxWaitTimeSeconds", "col": "max_wait_time_seconds", "section": "Retention",
          "type": "integer", "default": 0, "low": 0, "unit": "seconds",
          "description": "Messages are deleted at this age, even if they are leased or retentionEnabled is off; 0 means never."},
         {"option": "retentionKeepLast", "col": "retention_keep_last", "section": "Retention",
-         "type": "integer", "unset": 0, "low": 0, "unit": "messages", "refuse": true, "is_kept": true,
+         "type": "integer", "unset": 0, "low": 0, "unit": "messages", "is_kept": true,
          "description": "This many of the newest messages in each partition are never deleted by retention; 0 means none."},
         {"option": "jobHistory", "col": "job_history", "section": "Retention",
          "type": "boolean", "unset": false, "is_kept": true,
@@ -176,7 +177,7 @@ as $$
          "is_unused": true, "instead": "completedRetentionSeconds waits for every consumer group",
          "description": "This must be empty; use completedRetentionSeconds."},
         {"option": "retentionSinkHoldMaxSeconds", "col": "retention_sink_hold_max_seconds", "section": "Without effect",
-         "type": "integer", "default": 604800, "low": 60, "high": 31536000, "unit": "seconds", "refuse": true, "is_unused": true,
+         "type": "integer", "default": 604800, "low": 60, "high": 31536000, "unit": "seconds", "is_unused": true,
          "description": "This is stored but has no effect."}
     ]') with ordinality as options (o, place);
 $$;

@@ -42,7 +42,7 @@ begin
                 using message = 'paused does not belong in a file; use queenctl pause and resume';
         end if;
         perform queen.group_option_check_v1(v_spec) where p_group is not null;
-        v_spec.refuse := true;
+        v_spec.tolerated := null;
         v_checked := v_checked
             || jsonb_build_object(
                 v_sent.key, case

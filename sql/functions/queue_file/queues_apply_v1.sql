@@ -8,7 +8,8 @@
 --             p_dry_run     everything is done and then rolled back
 --             p_same_at     like p_matched_at, but whichever key has encrypted it
 --             p_admin       as of configure_v2
---             p_groups      for each queue a JSON object, as queue_apply_groups_v1 takes it
+--             p_groups      for each queue a JSON object, as queue_apply_groups_v1 takes it;
+--                 NULL = its groups stay as they are
 --             p_filters     the same for queue_apply_filters_v1
 -- Returns:    rows of these kinds:
 --             queue     it was created
@@ -87,6 +88,7 @@ begin
     where schedules.queue = any (p_queues)
     order by schedules.queue, schedules.key
     for update;
+    perform queen.queue_names_check_v1(p_queues);
     v_existing := array(select queues.name from queen.queues where queues.name = any (p_queues));
     perform queen.log_queue_create_v1(p_queues);
     perform
@@ -115,7 +117,9 @@ begin
                 || (select queues from queen.queues where queues.name = queue_name);
         end if;
         v_configuring := null;
-        if v_queue.group_overrides is not null or p_groups[v_index] <> '{}' then
+        if p_groups[v_index] <> '{}'
+            or p_groups[v_index] = '{}' and v_queue.group_overrides is not null
+        then
             return query
             select queue_name, change.*, null::queen.schedules as schedule
             from queen.queue_apply_groups_v1(

@@ -116,12 +116,28 @@ describe('configure', { concurrency: 8 }, () => {
         assert.equal(answer.json.queue, '');
     });
 
-    it('numbers and booleans may come as text; unknown options are ignored; values are clamped', async () => {
+    it('numbers and booleans may come as text; unknown options are ignored; minPopWaitTime is clamped', async () => {
         const queue = unique();
         const { options } = await c.queen.configure(queue, { leaseTime: '60', deadLetterQueue: 'false', retentionEnabled: 'true', nonsense: { x: 1 },
-            minPopWaitTime: 70000, dedupWindowSeconds: -5 });
-        assert.deepEqual(options, { ...DEFAULTS, leaseTime: 60, deadLetterQueue: false, retentionEnabled: true, minPopWaitTime: 60000, dedupWindowSeconds: 0 });
+            minPopWaitTime: 70000 });
+        assert.deepEqual(options, { ...DEFAULTS, leaseTime: 60, deadLetterQueue: false, retentionEnabled: true, minPopWaitTime: 60000 });
         assert.equal((await c.queen.configure(queue, { minPopWaitTime: -1 })).options.minPopWaitTime, 0);
+    });
+
+    it('too many or too large options get 413 on every route that takes some', async () => {
+        const queue = unique(), group = `consumer-groups/g/queues/${queue}/configure`;
+        await c.queen.configure(queue);
+        const many = Object.fromEntries(Array.from({ length: 101 }, (_, i) => [`o${i}`, 1]));
+        for (const [options, limit] of [[many, /limit is 100\b/], [{ retryMode: 'x'.repeat(1 << 20) }, /limit is 1048576/]]) {
+            for (const [route, body] of [
+                ['configure', { queue, options }], ['configure', { queue, ...options }], ['configure', { queue, options: {}, expect: options }],
+                [group, { options }], [group, { options: {}, expect: options }],
+                ['apply', { queues: { [queue]: { groups: { g: { options } } } } }],
+                ...['apply', 'definitions', 'definitions/create'].map((path) => [path, { queues: { [queue]: { options } } }]),
+            ]) assertError(await c.queen.post(`/api/v1/${route}`, body), 413, limit);
+        }
+        const queues = Object.fromEntries([...'abcdefghi'].map((name) => [name, { options: { retryMode: 'x'.repeat(1e6) } }]));
+        assertError(await c.queen.post('/api/v1/apply', { queues }), 413, /bytes of options, the limit is 8388608/);
     });
 
     describe('refused, nothing is written', { concurrency: 4 }, () => {

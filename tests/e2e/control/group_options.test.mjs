@@ -97,14 +97,16 @@ describe("configuring a group's options", () => {
 
     it('warns as for a queue, and refuses what it would ignore if asked to', async () => {
         const queue = await newQueue();
-        const options = { colour: 'red', leaseTime: 0 };
+        const options = { colour: 'red', leaseTime: 5 };
         const strict = { headers: { ...service.headers, Prefer: 'handling=strict' } };
         assert.equal((await send(queue, options, { caller: strict })).status, 400);
         assert.deepEqual((await configure(queue, {})).ownOptions, {});
         assert.deepEqual((await configure(queue, options)).warnings, [
             'option "colour" is unknown and was ignored',
-            'leaseTime 0 was raised to the minimum, 1',
         ]);
+        for (const [option, value] of [['retryLimit', -1], ['leaseTime', 0]]) {
+            assertError(await send(queue, { [option]: value }), 400, new RegExp(`${option} must be from`));
+        }
     });
 
     it('needs an admin with override in a protected queue, and is audited', async () => {
@@ -309,16 +311,27 @@ describe('groups in a queue file', () => {
             c.instance.log('worker'),
             new RegExp(`group.configure.*${copy}.*group="billing".*changes="rateLimit,retryLimit"`),
         );
-        const without = { [copy]: { options: { protected: true } } };
+        const without = { [copy]: { options: { protected: true }, groups: {} } };
         assertError(await apply(without), 409, /protected, and the file differs in .*"billing"/);
         assert.equal((await apply(without, '?override=true', admin)).status, 200);
         assert.equal(await optionsByGroup(copy), undefined);
     });
 
-    it('lose the options that it omits, which a dry run shows', async () => {
+    it('keep their options if the file has no groups, also in a protected queue', async () => {
         const queue = await newQueue();
         await configure(queue, OWN);
-        const { changes, warnings } = (await apply({ [queue]: {} }, '?dryRun=true')).json;
+        await configureQueue(queue, { protected: true });
+        for (const groups of [undefined, null]) {
+            const answer = await apply({ [queue]: { options: { protected: true }, groups } });
+            assert.deepEqual(answer.json, { dryRun: false, changes: [], warnings: [] });
+        }
+        assert.deepEqual(await optionsByGroup(queue), { billing: OWN });
+    });
+
+    it('lose the options that its groups omit, which a dry run shows', async () => {
+        const queue = await newQueue();
+        await configure(queue, OWN);
+        const { changes, warnings } = (await apply({ [queue]: { groups: {} } }, '?dryRun=true')).json;
         assert.deepEqual(changes, [{ queue, kind: 'group', name: 'billing', from: OWN, to: null }]);
         assert.match(warnings[0].text, /^the file omits the group "billing"/);
         assert.deepEqual(await optionsByGroup(queue), { billing: OWN });

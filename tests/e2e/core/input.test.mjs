@@ -166,7 +166,7 @@ describe('input', () => {
         for (const body of ['{"seconds":', 'seconds=600', '[600]']) {
             assertWarns(await c.queen.extend(leaseId, body), /ignored, and seconds is 60/);
         }
-        assertWarns(await c.queen.extend(leaseId, '{"seconds":-1}'), /seconds -1 was raised/);
+        assertError(await c.queen.extend(leaseId, '{"seconds":-1}'), 400, /seconds must be from 1/);
     });
 
     it('takes "Status":"failed" as a failure, and keeps a reason with NUL whole', async () => {
@@ -190,7 +190,7 @@ describe('input', () => {
     it('warns about options that are unknown, adjusted or without effect', async () => {
         const cases = [
             [{ colour: 5 }, /"colour" is unknown/, 300],
-            [{ leaseTime: -1 }, /leaseTime -1 was raised to the minimum, 1/, 1],
+            [{ leaseTime: 0 }, /leaseTime 0 was raised to the minimum, 1/, 1],
             [{ minPopWaitTime: '70000' }, /minPopWaitTime 70000 was lowered/, 300],
             [{ ttl: 5 }, /ttl .* no effect/, 300],
             [{ retentionSeconds: 5 }, /until retentionEnabled/, 300],

@@ -37,6 +37,9 @@ function assertRefused(answer, pattern, label) {
     assert.match(answer.json.detail ?? answer.json.error, pattern, label);
 }
 
+/** @param {string} text a field's name, or a text that ends in NAME=VALUE */
+const outOfRange = (text) => new RegExp(`${/(\w+)(=[-\d]+)?$/.exec(text)[1]} must be from \\d+ to \\d+`);
+
 /**
  * For each kind of request, rows of what the error says, the method and path, and the body.
  * @param {{queue: string, ack: object}} w an ordered queue, and the ack of its leased message
@@ -115,6 +118,23 @@ function refusals({ queue, ack }) {
             [/prefix/, `GET timers/${queue}?prefix=a`], [/expectedOffset/, 'POST ephemeral/push', { queue, messages: [{ payload: 1, expectedOffset: 0 }] }],
             ...[[/overlap/, { overlap: 'never' }], [/overlap/, { overlap: 'skip', partition: 'p' }], [/timezone/, { timezone: 'UTC' }]]
                 .map(([text, more]) => [text, `PUT schedules/${queue}/s`, { everySeconds: 60, payload: 1, ...more }]),
+        ],
+        'a number outside its range': [
+            ...['batch=-1', 'leaseSeconds=-1', 'leaseSeconds=2147483648', 'wait=true&timeout=-1']
+                .map((number) => [outOfRange(number), `${pop}&${number}`]),
+            [outOfRange('batch'), 'POST pop/queues', { queues: [{ queue, batch: -1 }] }],
+            [outOfRange('seconds'), `POST lease/${ack.leaseId}/extend`, { seconds: 0 }],
+            ...[-1, 1e12].map((delaySeconds) => [outOfRange('delaySeconds'), 'POST ack', { ...ack, consumerGroup: 'g', status: 'retry', delaySeconds }]),
+            ...[
+                'messages?limit=0', 'dlq?offset=-1', 'dlq?limit=-1', 'traces/names?limit=0', 'resources/queues?limit=0', 'resources/queues?offset=-1', 'schedules?limit=0',
+                'consumer-groups/lagging?minLagSeconds=-1', `consumer-groups/g/queues/${queue}/lag?minutes=1441`, 'flows/k?limit=-1', `jobs/${queue}?limit=-1`,
+                `jobs/${queue}?countLimit=-1`, `jobs/${queue}/a?wait=true&timeout=-1`, `messages/search?queue=${queue}&text=a&limit=0`,
+                `ephemeral/pop?queue=${queue}&batch=-1`, `ephemeral/pop?queue=${queue}&timeout=-1`,
+            ].map((target) => [outOfRange(target), `GET ${target}`]),
+            ...['maxWaitMs', 'maxBytes', 'minBytes'].map((name) => [outOfRange(name), 'POST fetch', { entries: [{ queue, offset: 0 }], [name]: -1 }]),
+            [outOfRange('maxBytes'), 'POST fetch', { entries: [{ queue, offset: 0, maxBytes: 0 }] }],
+            [outOfRange('limit'), 'POST partitions/changed', { entries: [{ queue, limit: 0 }] }],
+            [outOfRange('maxRecords'), 'POST feed', { maxRecords: 0 }], [outOfRange('limit'), 'POST dlq/replay', { queue, limit: 0 }],
         ],
         'reads and actions': [
             ...[[/partitionId/, { partitionId: 'nope' }], [/limit/, { limit: 'ten' }], [/last/, { last: 1 }], [/max_bytes.*maxBytes/, { max_bytes: 5 }]]

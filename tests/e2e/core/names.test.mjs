@@ -44,6 +44,19 @@ describe('names', { concurrency: 4 }, () => {
         for (const [i, queue] of names.entries()) await c.queen.take(queue, [`t${i}`]);
     });
 
+    it('of a queue that configure or a file creates have no white space at an end', async () => {
+        const base = unique();
+        const configure = (queue) => c.queen.post('/api/v1/configure', { queue, options: { leaseTime: 9 } });
+        const apply = (queue) => c.queen.post('/api/v1/apply', { queues: { [queue]: {} } });
+        for (const queue of ['  ', `${base} `, ` ${base}`, `${base}\r`, `\t${base}`, `${base}\u00a0`, `\ufeff${base}`, `${base}\u3000`]) {
+            for (const send of [configure, apply]) assertError(await send(queue), 400, /white space at its start or end/);
+        }
+        await c.queen.push(`${base} `, ['t']);
+        for (const queue of [`${base} `, `${base} a`, `${base}\u00e0`, `\u2020${base}\u2020`]) {
+            for (const send of [configure, apply]) assert.equal((await send(queue)).status, 200, queue);
+        }
+    });
+
     it('are percent-decoded once, whatever the client chose to encode', async () => {
         const queue = `${unique()}-été`;
         await c.queen.push(queue, ['t']);

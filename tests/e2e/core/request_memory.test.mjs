@@ -56,10 +56,16 @@ describe('the memory of requests', () => {
         const escaped = (i) => [...String(i).padEnd(512, 'x')].map((letter) => `\\u00${letter.charCodeAt(0).toString(16)}`).join('');
         const entries = times(1024, (i) => `{"queue":"${escaped(0)}","partition":"${escaped(i)}","offset":0,"maxBytes":1000000}`);
         assert.equal((await c.queen.post('/api/v1/fetch', `{"entries":[${entries}]}`)).status, 200);
-        for (const [method, route] of [['POST', '/api/v1/pop/queues'], ['POST', '/api/v1/fetch'], ['GET', '/health']]) {
+        for (const [method, route] of [['POST', '/api/v1/pop/queues'], ['POST', '/api/v1/fetch'], ['GET', '/health'], ['POST', '/api/v1/configure'],
+            ['POST', '/api/v1/consumer-groups/g/queues/q/seek'], ['POST', '/api/v1/resources/kv/list'], ['POST', '/api/v1/system/maintenance']]) {
             const answer = await padded(method, route, {}, 8 * MIB + 1);
             assert.match(`${answer.status} ${answer.text}`, /^413 .*8 MiB/);
         }
+        const queue = unique();
+        for (const route of ['apply', 'definitions', 'workers/w/definitions']) {
+            assert.equal((await padded('POST', `/api/v1/${route}`, { queues: { [queue]: {} } }, 8 * MIB + 1)).status, 200, route);
+        }
+        assert.ok((await padded('PUT', `/api/v1/schedules/${queue}/s`, { everySeconds: 3600, payload: 1 }, 8 * MIB + 1)).status < 300);
     });
 
     it('the bodies of one tenant leave room for others, who pass those that wait', async () => {
@@ -69,7 +75,7 @@ describe('the memory of requests', () => {
         const open = [padded('PUT', '/api/v1/kv/ns/k', { value: 1, forever: true }, 40 * MIB, noisy)];
         try {
             await holds(40 * MIB, 40 * MIB);
-            open.push(padded('POST', '/api/v1/configure', { queue: 'q', options: {} }, 23 * MIB, noisy));
+            open.push(padded('POST', '/api/v1/apply', { queues: { q: {} } }, 23 * MIB, noisy));
             await until(async () => await pressure() === 'short', 'the second body waits');
             assert.equal((await push(other, 2 * MIB)).status, 201);
             assert.equal((await push(noisy, 0)).status, 201);

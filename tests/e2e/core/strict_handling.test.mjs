@@ -183,7 +183,7 @@ describe('strict handling', () => {
         const profiled = unique(), defaults = { leaseTime: 300, retryLimit: 3, priority: 0, delayedProcessing: 0, windowBuffer: 0, maxSize: 0, retentionSeconds: 0, completedRetentionSeconds: 0, encryptionEnabled: false };
         await c.queen.configure(profiled, { profile: 'jobs', retryLimit: 7 });
         assertRefused(await post('configure', { queue: profiled, options: defaults }), / stays /);
-        assert.equal((await post('configure', { queue, options: { leaseTime: -1, protected: true } })).status, 200);
+        assert.equal((await post('configure', { queue, options: { leaseTime: 0, protected: true } })).status, 200);
         assertRefused(await post('configure', { queue, options: { leaseTime: 9 } }), /protected.*leaseTime/);
     });
 });

@@ -78,6 +78,8 @@ describe('tenants', () => {
     it('accepts names of every length, and no stored name', async () => {
         const a = tenant();
         const names = ['', 'x', 'x ', 'é'.repeat(256)];
+        assert.equal((await a.send('POST', '/api/v1/configure', { queue: 'x ' })).status, 400);
+        await a.ok('POST', '/api/v1/push', { items: [{ queue: 'x ', payload: 1 }] });
         for (const queue of names) assert.equal((await a.ok('POST', '/api/v1/configure', { queue })).queue, queue);
         assert.deepEqual((await a.ok('GET', '/api/v1/resources/queues')).queues.map((q) => q.name).sort(), names);
         const [stored] = await storedQueueNames(c.instance, `${a.id}/`);

@@ -47,6 +47,7 @@ describe('a typed file', { concurrency: 3 }, () => {
     it('apply warns about doubtful names, and uses them as they are', async () => {
         const names = { '${ENV}-mail': /variable/, '$ENV-mail': /variable/, '{{ env }}.mail': /variable/, '%ENV%-mail': /variable/, 'mail ': /white space/,
             'e\u00a0mail': /non-breaking/, 'e–mail': /dash/, '“mail”': /curly/, 'mail,sms': /comma/, '-mail': /empty variable/ };
+        await c.queen.push('mail ', ['t']); // a file cannot create this one
         for (const [name, doubt] of Object.entries(names)) assert.match(await warnings({ [name]: {} }), doubt, name);
         assert.deepEqual(Object.keys(JSON.parse((await ctl(['export', '--', ...Object.keys(names)])).out).queues).sort(), Object.keys(names).sort());
         assert.match(await warnings({ '${ENV}-mail': {} }), /variable/);

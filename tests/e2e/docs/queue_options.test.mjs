@@ -9,11 +9,14 @@ import { assertError, unique, useQueen } from '../../lib/queen.mjs';
 const INT_MIN = -(2 ** 31);
 const INT_MAX = 2 ** 31 - 1;
 
-/* {low, high, strict} of a numeric range, else undefined. */
+// The values outside a range that Queen MQ's libraries send, and what is stored for each.
+const ADJUSTED = { leaseTime: { 0: 1 }, minPopWaitTime: { '-1': 0, 60001: 60000 } };
+
+/* {low, high} of a numeric range, else undefined. */
 function numbersOf(range) {
-    if (range === 'any number') return { low: INT_MIN, high: INT_MAX, strict: false };
-    const match = /^(?:from (\d+)|(\d+) to (\d+))( strict)?$/.exec(range.replaceAll(',', ''));
-    return match ? { low: Number(match[1] ?? match[2]), high: Number(match[3] ?? INT_MAX), strict: match[4] !== undefined } : undefined;
+    if (range === 'any number') return { low: INT_MIN, high: INT_MAX };
+    const match = /^(?:from (\d+)|(\d+) to (\d+))$/.exec(range.replaceAll(',', ''));
+    return match ? { low: Number(match[1] ?? match[2]), high: Number(match[3] ?? INT_MAX) } : undefined;
 }
 
 /* [{name, min, max}] of a range such as "`messages` 1 to 10, `perSeconds` 1 to 5". */
@@ -22,10 +25,10 @@ function fieldsOf(range) {
 }
 
 /* The JSON schema of what configure accepts for one of optionRules(). */
-function schemaOf({ type, low, high, refuse, choices, fields }) {
+function schemaOf({ option, type, low, high, choices, fields }) {
     const integer = (minimum, maximum) => ({ type: 'integer', minimum, maximum });
     switch (type) {
-    case 'integer': return refuse ? integer(low, high) : { type, format: 'int32' };
+    case 'integer': return option === 'minPopWaitTime' ? { type, format: 'int32' } : integer(option === 'leaseTime' ? 0 : low, high);
     case 'string': return { type, maxLength: high, pattern: '^[^\\x00]*$' };
     case 'choice': return { type: 'string', enum: choices };
     case 'rate': return { type: 'object', required: fields.map((field) => field.name), additionalProperties: false,
@@ -59,9 +62,9 @@ describe('the table of queue options', () => {
 
         it('the defaults and numeric ranges', () => {
             for (const { option, value, unset, numbers } of rows) {
-                const { type, defaultValue, unsetValue, low, high, refuse } = product[option];
+                const { type, defaultValue, unsetValue, low, high } = product[option];
                 assert.deepEqual({ option, value, unset, numbers }, { option, value: defaultValue ?? unsetValue, unset: defaultValue === null,
-                    numbers: type === 'integer' ? { low, high, strict: refuse } : undefined });
+                    numbers: type === 'integer' ? { low, high } : undefined });
             }
         });
 
@@ -117,9 +120,10 @@ describe('the table of queue options', () => {
             if (numbers) {
                 for (const [end, beyond, warning] of [[numbers.low, numbers.low - 1, /raised to the minimum/], [numbers.high, numbers.high + 1, /lowered to the maximum/]]) {
                     await accepts(end);
-                    if (numbers.strict || beyond < INT_MIN || beyond > INT_MAX) await refuses(beyond);
-                    else assert.match(await accepts(beyond, end), warning);
+                    if (ADJUSTED[option]?.[beyond] === end) assert.match(await accepts(beyond, end), warning);
+                    else await refuses(beyond);
                 }
+                if (option === 'leaseTime') await refuses(-1);
                 await refuses(numbers.low + 0.5);
             } else if (range === 'boolean') {
                 await accepts(true);

@@ -3,7 +3,7 @@ import { literal } from './sql.mjs';
 
 /* Those of the form that any queue can have, by the option's name. */
 export const optionRules = async (instance) => JSON.parse(await instance.psql(`select json_object_agg(o.option, o) from (
-    select option, type, low, high, refuse, choices, fields, default_value as "defaultValue", unset_value as "unsetValue", is_unused as "isUnused"
+    select option, type, low, high, choices, fields, default_value as "defaultValue", unset_value as "unsetValue", is_unused as "isUnused"
     from queen.queue_options_v1() where type <> 'object' and section <> 'Reading') o`));
 
 /* The pause before a retry, in a queue that has no other options than these. */

@@ -32,9 +32,8 @@ select is(pg_temp.conf('top', '{}') ->> 'namespace', '', 'also for the namespace
 select is(pg_temp.conf('', '{"options":{"ttl":3}}') ->> 'queue', '', 'the empty name');
 
 -- Clamps
-select is(pg_temp.conf('c', '{"options":{"minPopWaitTime":70000,"dedupWindowSeconds":-5}}') -> 'options' -> 'minPopWaitTime', '60000', 'clamped from above');
-select is((select min_pop_wait_time || ' ' || dedup_window_seconds from queen.queues where name = 'c'), '60000 0', 'and from below');
-select is(pg_temp.conf('c', '{"options":{"minPopWaitTime":-1}}') -> 'options' -> 'minPopWaitTime', '0', 'minPopWaitTime');
+select is(pg_temp.conf('c', '{"options":{"minPopWaitTime":70000}}') -> 'options' -> 'minPopWaitTime', '60000', 'clamped from above');
+select is(pg_temp.conf('c', '{"options":{"minPopWaitTime":-1}}') -> 'options' -> 'minPopWaitTime', '0', 'and from below');
 select is(pg_temp.conf('c', '{"options":{"leaseTime":"60","deadLetterQueue":"false","retentionEnabled":1}}') -> 'options' @> '{"leaseTime":60,"deadLetterQueue":false,"retentionEnabled":true}', true, 'numbers and booleans as text');
 select is(pg_temp.conf('c', '{"options":{"ttl":3.0e2}}') -> 'options' -> 'ttl', '300', 'a whole number however written');
 

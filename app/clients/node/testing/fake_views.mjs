@@ -160,12 +160,15 @@ function readQuery({ state, limit, after }, sections) {
         throw new BadRequest(`state must be one of ${names.join(', ')}`);
     }
     if (limit && !/^-?\d+$/.test(limit)) throw new BadRequest('limit must be a whole number');
+    if (Number(limit) < 0) {
+        throw new BadRequest(`limit must be from 0 to ${MAX_LIMIT}, found ${limit}`);
+    }
     if (after && !/^\d+\.-?\d+\.\d+$/.test(after)) {
         throw new BadRequest('after must be the nextAfter of a page with the same state');
     }
     return {
         states: state ? sections[state] : Object.values(sections).flat(),
-        limit: limit ? Math.min(Math.max(Number(limit), 0), MAX_LIMIT) : DEFAULT_LIMIT,
+        limit: limit ? Math.min(Number(limit), MAX_LIMIT) : DEFAULT_LIMIT,
         after: after ? after.split('.').map(Number) : [-1],
     };
 }

@@ -190,13 +190,15 @@ static void pop_apply_limits(const struct worker *w, const struct pop_params *p,
         input_ignore("partitions has no effect on a pop of one partition");
     if (q->batch_retries && (q->batch == POP_LEFT_OUT || q->partitions == POP_LEFT_OUT))
         input_refuse("batchRetries needs both batch and partitions");
-    if (q->batch != POP_LEFT_OUT)
+    if (q->batch == 0) /* Queen MQ's Go library can send it */
         q->batch = input_clamp("batch", q->batch, 1, POP_MAX_BATCH);
+    else if (q->batch != POP_LEFT_OUT)
+        q->batch = input_cap("batch", q->batch, 1, POP_MAX_BATCH);
     if (q->partitions != POP_LEFT_OUT)
         q->partitions = q->partitions <= 0
                             ? POP_MAX_PARTITIONS
-                            : input_clamp("partitions", q->partitions, 1, POP_MAX_PARTITIONS);
-    q->lease_seconds = input_clamp("leaseSeconds", q->lease_seconds, 0, INT32_MAX);
+                            : input_cap("partitions", q->partitions, 1, POP_MAX_PARTITIONS);
+    q->lease_seconds = input_range("leaseSeconds", q->lease_seconds, 0, INT32_MAX);
 }
 
 /* 0, or the status of the refusal. */
@@ -330,7 +332,7 @@ static bool pop_check(const struct worker *w, struct request *r, const struct re
     pop_guard_group(w, r, p);
     for (size_t i = 0; i < p->count; i++)
         pop_apply_limits(w, p, &p->queues[i]);
-    p->timeout = input_clamp("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);
+    p->timeout = input_cap("timeout", p->timeout, 0, w->settings.pop_max_timeout_ms);
     p->timeout = scope_limit_wait_ms(r, p->timeout);
     refusal->status = 0;
     return true;

@@ -134,8 +134,10 @@ def _read_query(query: Fields, sections: Sections) -> tuple[list[str], int, Posi
         raise bad_request(f"state must be one of {', '.join(sections)}")
     if not re.fullmatch(r"-?\d+", limit):
         raise bad_request("limit must be a whole number")
+    if int(limit) < 0:
+        raise bad_request(f"limit must be from 0 to {MAX_LIMIT}, found {limit}")
     if after and not re.fullmatch(r"\d+\.-?\d+\.\d+", after):
         raise bad_request("after must be the nextAfter of a page with the same state")
     names = [state] if state else list(sections)
     position = tuple(map(int, after.split("."))) if after else ()
-    return names, min(max(int(limit), 0), MAX_LIMIT), position
+    return names, min(int(limit), MAX_LIMIT), position
