@@ -183,13 +183,15 @@ create index retired_partitions_id on retired_partitions (id);
 create table queen.log_spared (
     partition_id uuid not null,
     queue_id uuid not null,
-    oldest_live_at timestamptz not null,  -- a copy from log_partitions
-    keep_last int not null,               -- the queue's retentionKeepLast when the partition was spared
+    oldest_live_at timestamptz not null,        -- a copy from log_partitions
+    keep_last int not null,                     -- the queue's retentionKeepLast when the partition was spared
+    has_surplus boolean not null default true,  -- the keeper is to delete the messages of that segment that are not spared
     primary key (partition_id),
     foreign key (partition_id) references log_catalog(id) on delete cascade
 );
 create index log_spared_keep_last on log_spared (queue_id, keep_last);
 create index log_spared_oldest_live on log_spared (queue_id, oldest_live_at);
+create index log_spared_surplus on log_spared (partition_id) where has_surplus;
 
 -- The keeper's count of a queue with retentionBytes (functions/retention/README.md). Read it through queue_bytes_v1.
 create table queen.queue_bytes (

@@ -20,6 +20,7 @@
 #include "keeper/reclaim.h"
 #include "keeper/spool.h"
 #include "keeper/stuck.h"
+#include "keeper/surplus.h"
 #include "keeper/tenancy.h"
 #include "keeper/timers.h"
 #include "keeper/upkeep.h"
@@ -139,6 +140,7 @@ int main(int argc, char **argv)
     k.outbox = outbox_new(&k, hints);
     k.readers = readers_new(&k, hints);
     k.upkeep = upkeep_new(&k);
+    struct surplus *surplus = surplus_new(&k);
     struct deletions *deletions = deletions_new(&k);
     struct stuck *stuck = stuck_new(&k, hints_hosts_lane(hints));
     struct headroom *headroom = headroom_new(&k);
@@ -169,6 +171,7 @@ int main(int argc, char **argv)
     blocks_free(blocks);
     metrics_free(metrics);
     upkeep_free(k.upkeep);
+    surplus_free(surplus);
     deletions_free(deletions);
     tenancy_note_free(tenancy);
     reclaim_free(reclaim);

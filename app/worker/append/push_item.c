@@ -30,7 +30,8 @@ void push_items_spread(const struct worker *w, struct request *r, struct push_it
         item->spread |= slice_is(item->partition, DEFAULT_PARTITION);
         /* A link's repeat must find the same partition, whether or not its id was extended. */
         bool has_plain_id = item->link != NULL && item->link->plain_id.n > 0;
-        struct txn_hash hash = has_plain_id ? txn_hash_of(item->link->plain_id) : item->message.hash;
+        struct txn_hash hash =
+            has_plain_id ? txn_hash_of(item->link->plain_id) : item->message.hash;
         item->partition = spread_partition(arena, item->partition, spread, &hash);
     }
 }

@@ -1,5 +1,5 @@
--- log_spared_until_v1: how long retentionKeepLast spares a segment. It is spared whole while it
--- holds one of its partition's newest messages.
+-- log_spared_until_v1: how long retentionKeepLast spares a segment. It is not deleted whole while
+-- it holds one of its partition's newest messages.
 --
 -- Parameters: p_end_offset  of the segment
 -- Returns:    the offset whose push ends that; NULL if the segment is not spared

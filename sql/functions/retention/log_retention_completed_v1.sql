@@ -80,7 +80,7 @@ begin
             insert into queen.retention_history (queue_id, retention_type, segments, messages)
             values (v_row.queue_id, 'completed_retention', v_cut.segments, v_cut.messages);
         end if;
-        if v_row.keep_last > 0 and queen.log_spare_v1(v_row.id, v_row.before) then
+        if v_row.keep_last > 0 and queen.log_spare_v1(v_row.id, v_row.before, p_if_consumed => true) then
             v_until := coalesce(v_until, queen.upkeep_until_v1(v_started, v_found));
             v_total := v_total + 1;
         end if;

@@ -3,10 +3,9 @@
 -- Parameters: those of log_retention_cut_v1
 -- Returns:    the last offset; NULL = nothing may go
 -- Algorithm:  created_at never goes back within a partition and cursors are prefixes, so what may go is a
---             prefix: one range. A partition has consumed nothing without a group of group_completes_v1,
---             and a message with an open row is not consumed.
+--             prefix: one range.
 --             No rule deletes a segment that retentionKeepLast spares.
--- Tables:     queues, log_segments, log_partitions, log_jobs, those of log_cursors_v1 (read)
+-- Tables:     queues, log_segments, log_partitions, those of log_consumed_v1 (read)
 -- Locks:      none
 create or replace function queen.log_retention_end_v1(p_partition_id uuid, p_before timestamptz,
                                                       p_completed_before timestamptz, p_max_segments int)
@@ -20,16 +19,7 @@ declare
     v_keep_last int;
 begin
     if p_completed_before is not null then
-        select coalesce(min(least(c.committed, case when (c.cursor).jobs_floor is not null then (
-                   select j."offset" - 1 from queen.log_jobs j
-                   where j.group_id = c.group_id and j.partition_id = p.id and (j.due_at < 'infinity' and j.blob is null) is true
-                     and j."offset" between p.log_start and (select max(t.end_offset)
-                                                             from (select s.end_offset from queen.log_segments s where s.partition_id = p_partition_id
-                                                                   order by s.base_offset limit p_max_segments) as t)
-                   order by j."offset" limit 1) end)), -1)
-        into v_consumed
-        from queen.log_partition_v1(p_partition_id) as p, queen.log_cursors_v1(row(p.*)) as c
-        having bool_or(queen.group_completes_v1(c.consumer_group));
+        select c.upto into v_consumed from queen.log_consumed_v1(p_partition_id, p_max_segments) as c;
         if v_consumed >= 0 then
             v_consumed := least(v_consumed, queen.filter_consumed_v1(p_partition_id, p_completed_before, p_max_segments));
         end if;

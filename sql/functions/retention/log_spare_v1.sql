@@ -2,12 +2,15 @@
 -- retentionKeepLast spares it (README.md).
 --
 -- Parameters: p_before  a segment is due if it is older than this
+--             p_if_consumed  and, as under completedRetentionSeconds, its surplus is consumed
 -- Returns:    whether it did; false also if another call holds the partition
 -- Algorithm:  it looks without the lock first, so that no push waits unless there is work.
 -- Tables:     queues, log_segments (read), log_partitions, log_catalog (update), log_spared
 --             (upsert)
 -- Locks, in order: log_partitions FOR NO KEY UPDATE SKIP LOCKED, its log_catalog row
-create or replace function queen.log_spare_v1(p_partition_id uuid, p_before timestamptz)
+create or replace function queen.log_spare_v1(
+    p_partition_id uuid, p_before timestamptz, p_if_consumed boolean default false
+)
 returns boolean
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
@@ -20,8 +23,14 @@ begin
         select part.queue_id,
                part.oldest_live_at,
                queue.retention_keep_last as keep_last,
-               queen.log_spared_until_v1(
-                   head.end_offset, part.last_offset, queue.retention_keep_last) as spared_until
+               part.last_offset + 1 - queue.retention_keep_last as first_spared,
+               head.base_offset + queue.retention_keep_last <= part.last_offset as has_surplus,
+               coalesce(
+                   queen.log_spared_until_v1(
+                       head.base_offset, part.last_offset, queue.retention_keep_last),
+                   queen.log_spared_until_v1(
+                       head.end_offset, part.last_offset, queue.retention_keep_last))
+                   as spared_until
         into v_oldest
         from queen.log_partition_v1(p_partition_id) as part,
              queen.log_queue_of_v1(p_partition_id) as queue,
@@ -29,6 +38,11 @@ begin
         where part.oldest_live_at < p_before;
         if v_oldest.spared_until is null then
             return false;
+        end if;
+        if p_if_consumed and v_oldest.has_surplus then
+            if not queen.log_surplus_is_consumed_v1(p_partition_id, v_oldest.first_spared) then
+                return false;
+            end if;
         end if;
         exit when v_is_locked;
         v_is_locked := queen.log_partitions_lock_v1(array[p_partition_id], false) <> '{}';
@@ -43,11 +57,12 @@ begin
     where part.ctid = (select place from queen.log_partition_row_v1(p_partition_id));
 
     -- The step of the other rule may have spared the partition since this one made its list.
-    insert into queen.log_spared (partition_id, queue_id, oldest_live_at, keep_last)
-    values (p_partition_id, v_oldest.queue_id, v_oldest.oldest_live_at, v_oldest.keep_last)
+    insert into queen.log_spared (partition_id, queue_id, oldest_live_at, keep_last, has_surplus)
+    values (p_partition_id, v_oldest.queue_id, v_oldest.oldest_live_at, v_oldest.keep_last,
+            v_oldest.has_surplus)
     on conflict (partition_id)
     do update
-    set keep_last = excluded.keep_last;
+    set keep_last = excluded.keep_last, has_surplus = excluded.has_surplus;
 
     update queen.log_catalog catalog
     set oldest_live_at = null

@@ -4,7 +4,7 @@
 -- Returns:    partitions put back
 -- Algorithm:  it steps through the queues that have spared partitions, and reads only the rows with
 --             a higher keep_last than their queue's.
--- Tables:     queues (read), log_spared (delete), log_catalog (update)
+-- Tables:     queues, log_spared (read), those of log_spared_end_v1
 -- Locks, in order: log_partitions FOR NO KEY UPDATE SKIP LOCKED, their log_catalog rows
 create or replace function queen.log_spared_return_v1(p_max_partitions int)
 returns bigint
@@ -14,7 +14,6 @@ set enable_hashjoin = off set enable_mergejoin = off set enable_memoize = off se
 as $$
 declare
     v_ids uuid[];
-    v_returned bigint;
 begin
     v_ids := array(
         with recursive sparing (queue_id) as (
@@ -50,17 +49,6 @@ begin
         return 0;
     end if;
 
-    v_ids := queen.log_partitions_lock_v1(v_ids, false);
-    with returned as (
-        delete from queen.log_spared spared
-        where spared.partition_id = any (v_ids)
-        returning spared.partition_id, spared.oldest_live_at
-    )
-    update queen.log_catalog catalog
-    set oldest_live_at = returned.oldest_live_at
-    from returned
-    where catalog.id = returned.partition_id and catalog.id = any (v_ids);
-    get diagnostics v_returned = row_count;
-    return v_returned;
+    return queen.log_spared_end_v1(queen.log_partitions_lock_v1(v_ids, false));
 end
 $$;

@@ -41,9 +41,9 @@ begin
         limit c_most_partitions + 1
     ) as chosen
     cross join lateral queen.log_partition_v1(chosen.id) as part
-    left join lateral queen.log_head_v1(part.id, part.last_offset + 1 - c_keep_last) as kept on true
+    cross join lateral (select part.last_offset + 1 - c_keep_last) as kept (first)
     left join lateral (
-        select least(queen.log_offset_at_v1(part.id, v_limits.cutoff) + 1, kept.base_offset)
+        select least(queen.log_offset_at_v1(part.id, v_limits.cutoff) + 1, kept.first)
             - part.log_start as messages
         where v_limits.cutoff is not null
     ) as by_limit on true
@@ -53,7 +53,7 @@ begin
             from queen.groups_unfinished_v1(row(part.*), due.upto) as lacking
         ) as messages
         from least(
-            queen.log_offset_at_v1(part.id, v_completed), kept.base_offset - 1,
+            queen.log_offset_at_v1(part.id, v_completed), kept.first - 1,
             queen.filter_passed_v1(part.id, p_group => null)) as due (upto)
         where v_completed is not null
           and exists (

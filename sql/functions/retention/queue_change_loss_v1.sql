@@ -65,12 +65,12 @@ begin
     into messages
     from unnest(v_ids) as chosen (id)
     cross join lateral queen.log_partition_v1(chosen.id) as part
-    left join lateral queen.log_head_v1(part.id, part.last_offset + 1 - c_keep_last) as kept on true
+    cross join lateral (select part.last_offset + 1 - c_keep_last) as kept (first)
     cross join lateral (
         select max(lacking.messages) as messages
         from queen.partition_unfinished_v1(
             row(part.*),
-            least(queen.log_offset_at_v1(part.id, v_cutoff), kept.base_offset - 1)) as lacking
+            least(queen.log_offset_at_v1(part.id, v_cutoff), kept.first - 1)) as lacking
     ) as unfinished;
 
     -- 4. Add the open copies, which only an age limit deletes, and which nothing spares.

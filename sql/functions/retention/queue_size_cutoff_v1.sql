@@ -41,9 +41,11 @@ begin
                    as bytes_if_kept
         from sample
     )
-    select max(summed.created_at) filter (
-               where summed.bytes_if_kept > c_limit and not summed.is_spared
-           ) + interval '1 microsecond',
+    select case
+               when bool_or(summed.bytes_if_kept > c_limit and summed.is_spared) then 'infinity'
+               else max(summed.created_at) filter (where summed.bytes_if_kept > c_limit)
+                   + interval '1 microsecond'
+           end,
            count(*) <= c_most_segments,
            sum(summed.bytes) / sum(summed.messages)
     into cutoff, is_exact, v_bytes_per_message

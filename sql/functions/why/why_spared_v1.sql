@@ -2,7 +2,7 @@
 -- The group then keeps retention from nothing there.
 --
 -- Parameters: p_head  the cursor's first unread offset; NULL = it has only open rows
--- Tables:     log_partitions, log_segments, log_jobs (read)
+-- Tables:     log_partitions, log_jobs (read)
 -- Locks:      none
 create or replace function queen.why_spared_v1(
     p_partition_id uuid, p_group_id bigint, p_head bigint, p_keep_last int
@@ -25,8 +25,8 @@ begin
             order by job."offset"
             limit 1
         ) as first_open on true
-        cross join lateral queen.log_head_v1(part.id, least(p_head, first_open."offset")) as head
-        where queen.log_spared_until_v1(head.end_offset, part.last_offset, p_keep_last) is null
+        where least(p_head, first_open."offset") + p_keep_last <= part.last_offset
+          and part.log_start + p_keep_last <= part.last_offset
     );
 end
 $$;

@@ -1,7 +1,7 @@
 // The queue option retentionKeepLast, with the keeper's retention.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ageMessages, segmentCount } from '../../lib/internals/segments.mjs';
+import { ageMessages, damageSegments, segmentCount } from '../../lib/internals/segments.mjs';
 import { purgeHashes } from '../../lib/internals/txns.mjs';
 import { Batch, unique, until, useQueen } from '../../lib/queen.mjs';
 import { finish } from '../ctl/program.mjs';
@@ -40,6 +40,76 @@ describe('retentionKeepLast', { concurrency: true }, () => {
         await c.queen.configure(queue, { retentionKeepLast: null });
         await leaves(queue, 1);
         await c.queen.take(queue, ['ann3'], { consumerGroup: 'late', subscriptionMode: 'all' });
+    });
+
+    const fetchAll = async (queue, offset) => (await c.queen.post('/api/v1/fetch', { entries: [{ queue, partition: 'Default', offset }] })).json.entries[0];
+    const startsAt = (queue, offset) => until(async () => (await fetchAll(queue, offset)).logStartOffset === offset, `the log starts at ${offset}`);
+    const ids = (count) => Array.from({ length: count }, (_, i) => `m${i}`);
+
+    const RULES = {
+        retentionSeconds: { retentionEnabled: true, retentionSeconds: DAY },
+        maxWaitTimeSeconds: { maxWaitTimeSeconds: DAY },
+        retentionBytes: { retentionEnabled: true, retentionBytes: 1 },
+        'the age limit of a job queue': { profile: 'jobs', maxWaitTimeSeconds: DAY },
+    };
+    for (const [rule, options] of Object.entries(RULES)) {
+        it(`keeps exactly its number of one push under ${rule}`, async () => {
+            const queue = unique();
+            await c.queen.configure(queue, { profile: options.profile });
+            await c.queen.push(queue, ids(50));
+            await ageMessages(c.instance, queue, '2 days');
+            const limit = { ...options, retentionKeepLast: 3 };
+            assert.equal((await configure(queue, limit, { dryRun: true })).json.deletes[0].messages, 47);
+            await c.queen.configure(queue, limit);
+            await startsAt(queue, 47);
+            await c.queen.configure(queue, { retentionKeepLast: 2 });
+            await startsAt(queue, 48);
+            assert.deepEqual((await fetchAll(queue, 48)).records.map(({ payload }) => payload), [{ t: 'm48' }, { t: 'm49' }]);
+        });
+    }
+
+    it('cuts a push again for each newer message, and takes the ack of a leased one that it has cut off', async () => {
+        const queue = unique();
+        await c.queen.configure(queue, { ...KEEP_ONE, retentionKeepLast: 2 });
+        await c.queen.push(queue, ids(4));
+        const batch = await c.queen.take(queue, ['m0'], { batch: 1 });
+        await ageMessages(c.instance, queue, '2 days');
+        await startsAt(queue, 2);
+        assert.equal((await batch.ack([['m0', 'completed']]))[0].success, true);
+        await c.queen.push(queue, ['new']);
+        await startsAt(queue, 3);
+        await c.queen.take(queue, ['m3', 'new'], { batch: 10 });
+    });
+
+    it("cuts a filtered group's copies too, and waits for that group under completedRetentionSeconds", async () => {
+        const queue = unique(), marker = unique(), even = { consumerGroup: 'even', subscriptionMode: 'all', where: 'data.even = true' };
+        const options = { retentionEnabled: true, completedRetentionSeconds: 1, retentionKeepLast: 3 };
+        for (const name of [queue, marker]) {
+            await c.queen.pushItems(ids(10).map((transactionId, i) => ({ queue: name, transactionId, payload: { even: i % 2 === 0 } })));
+            await c.queen.take(name, ids(10), { batch: 10, autoAck: true });
+        }
+        await c.queen.take(queue, ['m0', 'm2'], { ...even, batch: 2, autoAck: true, wait: true });
+        for (const name of [queue, marker]) await c.queen.configure(name, options);
+        await startsAt(marker, 7);
+        assert.equal((await fetchAll(queue, 0)).records.length, 10);
+
+        await c.queen.take(queue, ['m4', 'm6'], { ...even, batch: 2, autoAck: true });
+        await startsAt(queue, 7);
+        await c.queen.post(`/api/v1/consumer-groups/even/queues/${queue}/seek`, { timestamp: '2000-01-01T00:00:00Z' });
+        await c.queen.take(queue, ['m8'], { ...even, batch: 10, wait: true });
+    });
+
+    it('leaves a damaged segment whole, and goes on with other partitions', async () => {
+        const [damaged, sound] = [unique(), unique()];
+        for (const queue of [damaged, sound]) {
+            await c.queen.configure(queue, KEEP_ONE);
+            await c.queen.push(queue, ids(3));
+        }
+        await damageSegments(c.instance, damaged);
+        for (const queue of [damaged, sound]) await ageMessages(c.instance, queue, '2 days');
+        await startsAt(sound, 2);
+        await until(() => c.instance.log('keeper').includes('keeps a damaged segment whole'), 'the keeper reports the segment');
+        assert.equal(await segmentCount(c.instance, damaged), 1);
     });
 
     it('warns when it has no effect or is lowered, and outlasts a replace', async () => {

@@ -46,7 +46,7 @@ select pg_temp.pop('age', 'w', 1, p_auto => true), pg_temp.pop('done', 'w', p_au
 
 -- The rules
 select is(pg_temp.kept('age'), 'd,e', 'retentionSeconds spares the newest messages');
-select is(pg_temp.kept('wait'), 'b,c,d,e', 'so does maxWaitTimeSeconds, and a segment on the boundary stays whole');
+select is(pg_temp.kept('wait'), 'b,c,d,e', 'so does maxWaitTimeSeconds, and a segment on the boundary waits for the keeper');
 select is(pg_temp.kept('done'), 'd,e', 'so does completedRetentionSeconds');
 select is(pg_temp.kept('young'), 'a,b,c,d,e', 'the option itself deletes nothing');
 select is(pg_temp.kept('jobs', queen.job_partition_name_v1()), 'e', 'the jobs of a queue count as one partition');
@@ -90,7 +90,7 @@ select is_empty(format('select from queen.log_spared where partition_id = %1$L u
 -- Reports
 \o /dev/null
 select pg_temp.fill('held', '{"retentionEnabled": true, "completedRetentionSeconds": 60, "retentionKeepLast": 3}');
-select pg_temp.pop('held', 'w', 1, p_group => 'far'), pg_temp.pop('held', 'v', 1, p_group => 'near', p_auto => true);
+select pg_temp.pop('held', 'w', 1, p_group => 'far'), pg_temp.pop('held', 'v', 2, p_group => 'near', p_auto => true);
 select pg_temp.fill('open', '{"profile": "jobs", "completedRetentionSeconds": 60, "retentionKeepLast": 4}', queen.job_partition_name_v1());
 select pg_temp.pop('open', 'w', 2);
 \o

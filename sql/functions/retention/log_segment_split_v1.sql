@@ -1,7 +1,7 @@
--- log_segment_split_v1: makes two segments of a partition's oldest one.
+-- log_segment_split_v1: makes two segments of one.
 --
 -- Parameters: p_offset  the base of the second
---             p_digest  of the blob that the worker has split
+--             p_digest  of the blob that was split
 --             p_head, p_rest  the two blobs. The first has no payloads, so the caller must delete
 --                 it in this transaction.
 -- Algorithm:  it does nothing if the segment has changed. Restored hashes are split with it,
@@ -16,28 +16,35 @@ language plpgsql
 as $$
 declare
     v_whole record;
+    v_origins bigint[];
     v_hashes bytea;
     v_head_bytes int; -- of the hashes
 begin
     select *
     into v_whole
-    from queen.log_head_v1(p_partition_id, 0) as head
+    from queen.log_head_v1(p_partition_id, p_offset) as head
     where p_offset between head.base_offset + 1 and head.end_offset;
     if not found then
         return;
     end if;
+    select segment.source_offsets
+    into v_origins
+    from queen.log_segments segment
+    where segment.partition_id = p_partition_id and segment.base_offset = v_whole.base_offset;
     with head as (
         update queen.log_segments segment
-        set end_offset = p_offset - 1, blob = p_head
+        set end_offset = p_offset - 1,
+            blob = p_head,
+            source_offsets = v_origins[: p_offset - v_whole.base_offset]
         where segment.partition_id = p_partition_id
           and segment.base_offset = v_whole.base_offset
           and sha256(segment.blob) = p_digest
-        returning segment.created_at, segment.epoch, segment.source_offsets
+        returning segment.created_at, segment.epoch
     )
     insert into queen.log_segments (
         partition_id, base_offset, end_offset, created_at, blob, epoch, source_offsets)
     select p_partition_id, p_offset, v_whole.end_offset, head.created_at, p_rest, head.epoch,
-           head.source_offsets[p_offset - v_whole.base_offset + 1 :]
+           v_origins[p_offset - v_whole.base_offset + 1 :]
     from head;
     if not found then
         return;
