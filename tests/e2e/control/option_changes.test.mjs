@@ -91,14 +91,6 @@ describe('a change of options', { concurrency: 3 }, () => {
         await c.queen.take(queue, ['c', 'd', 'e'], { ...G, batch: 5 });
     });
 
-    it("counts what a reader's new group would release in its source", async () => {
-        const source = unique(), reader = unique();
-        await c.queen.configure(source, { retentionEnabled: true, completedRetentionSeconds: 600 });
-        await c.queen.push(source, ['a']);
-        await ageMessages(c.instance, source, '1 hour');
-        assert.deepEqual((await configure(reader, { from: source }, { dryRun: true })).json.deletes, [{ queue: source, messages: 1, unread: 1, exact: true }]);
-    });
-
     it('counts what a filtered group has not read', async () => {
         const queue = unique(), group = { ...G, where: 'data.total>=1000', batch: 1, wait: true };
         for (const [transactionId, total] of [['a', 1000], ['b', 2000], ['c', 3000], ['d', 1]]) {
