@@ -10,6 +10,9 @@
 #define SQLSTATE_POP_QUEUE_MISSING  "QP001"
 #define SQLSTATE_POP_GROUP_ADDED    "QP002"
 
+/* Acks */
+#define SQLSTATE_RESULT_NEEDS_KEY "QE002"
+
 /* Key/value, timers and schedules */
 #define SQLSTATE_KV_PRECONDITION   "QK003"
 #define SQLSTATE_SWITCHED_OFF      "QS001"

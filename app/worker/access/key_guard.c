@@ -3,6 +3,7 @@
 
 #include "base/logger.h"
 #include "log/cipher.h"
+#include "pg/sqlstate.h"
 #include "wire/json_write.h"
 #include "worker/core/queue_list.h"
 #include "worker/core/task_header.h"
@@ -44,19 +45,32 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
     held_call_look(&held->timer);
 }
 
-void key_guard_answer(struct request *r, struct slice queue)
+struct slice key_guard_refused_queue(const struct pg_outcome *outcome)
 {
-    struct buf text = {0}, body = {0};
+    bool refused =
+        outcome->status == PG_REFUSED && strcmp(outcome->sqlstate, SQLSTATE_RESULT_NEEDS_KEY) == 0;
+    return refused ? slice_of(outcome->text) : (struct slice){0};
+}
+
+void key_guard_write(struct request *r, struct slice queue, struct buf *body)
+{
+    struct buf text = {0};
     LOGGER_EVENT(LOGGER_ERROR, "encryption", "messages refused: set QUEEN_ENCRYPTION_KEY",
                  {"queue", queue}, {"request_id", request_head(r)->id});
     buf_printf(&text,
                "queue \"%.*s\" is encrypted, and this host has no QUEEN_ENCRYPTION_KEY; nothing "
                "was stored; set the key and reload",
                SLICE_ARGS(scope_plain_name(queue)));
-    BUF_PUT_LITERAL(&body, "{\"error\":");
-    json_write_string(&body, buf_slice(&text));
-    BUF_PUT_LITERAL(&body, ",\"code\":\"encryption_key_missing\"}");
+    BUF_PUT_LITERAL(body, "{\"error\":");
+    json_write_string(body, buf_slice(&text));
+    BUF_PUT_LITERAL(body, ",\"code\":\"encryption_key_missing\"}");
     buf_free(&text);
+}
+
+void key_guard_answer(struct request *r, struct slice queue)
+{
+    struct buf body = {0};
+    key_guard_write(r, queue, &body);
     request_answer(r, 503, NULL, SLICE_LITERAL("Retry-After: 1\r\n"), &body);
 }
 

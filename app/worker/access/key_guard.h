@@ -24,10 +24,17 @@ void key_guard_await(struct admin_call *call, void (*start)(struct admin_call *c
 [[nodiscard]] bool key_guard_objects(const struct worker *w, const struct request *r,
                                      struct slice queue, struct slice stored);
 
-/* Logs the refusal, and answers 503. */
+/* An ack does not name its queue, so SQL refuses a job's result. This is the queue for which it
+ * has done so, valid as long as the outcome; p NULL = it has not. */
+struct slice key_guard_refused_queue(const struct pg_outcome *outcome);
+
+/* Logs the refusal, and writes the body of its 503. */
+void key_guard_write(struct request *r, struct slice queue, struct buf *body);
+
+/* The same, and answers. */
 void key_guard_answer(struct request *r, struct slice queue);
 
-/* Both of the above. True: r was answered. */
+/* key_guard_objects(), then key_guard_answer(). True: r was answered. */
 [[nodiscard]] bool key_guard_refuses(struct worker *w, struct request *r, struct slice queue,
                                      struct slice stored);
 

@@ -2,6 +2,7 @@
 #include "worker/ack/ack_group.h"
 
 #include "base/logger.h"
+#include "worker/access/key_guard.h"
 #include "worker/wait/wake.h"
 
 void ack_group_done(struct ack_group *g)
@@ -59,7 +60,10 @@ enum ack_error ack_group_failure(struct ack_group *g, const struct pg_call *pg,
                                  const struct pg_outcome *outcome, enum ack_error refused)
 {
     bool away = pg_lane_in_outage(pg->lane) || pg_lane_closing(pg->lane);
-    if (outcome->status == PG_REFUSED)
+    struct slice encrypted = key_guard_refused_queue(outcome);
+    if (encrypted.p != nullptr)
+        g->call->needs_key = arena_copy(request_arena(g->call->r), encrypted);
+    else if (outcome->status == PG_REFUSED)
         logger_error("ack", "%s failed: %s %s", pg->job.statement->name, outcome->sqlstate,
                      outcome->text);
     if (pg->unsettled) {

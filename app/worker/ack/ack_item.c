@@ -3,7 +3,6 @@
 
 #include "wire/input.h"
 #include "worker/core/payload.h"
-#include "worker/core/queue_list.h"
 
 static constexpr int DELAY_MAX_SECONDS = 3650 * 86400;
 static constexpr int RESULT_MAX_BYTES = 64 << 10;
@@ -20,8 +19,8 @@ void ack_item_set_delay(struct ack_item *item, double seconds)
     }
 }
 
-/* The work is done, and a refused ack would repeat it. So a result that cannot be kept only warns.
- */
+/* The work is done, and a refused ack would repeat it. So a result that no host could keep only
+ * warns. */
 void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *arena, bool is_job,
                          struct slice json)
 {
@@ -34,9 +33,6 @@ void ack_item_set_result(struct ack_item *item, struct worker *w, struct arena *
                      RESULT_MAX_BYTES);
         item->result = SLICE_LITERAL("");
     } else {
-        if (queue_list_key_is_elsewhere(w))
-            input_warn("result is dropped if the queue is encrypted: this host has no "
-                       "QUEEN_ENCRYPTION_KEY");
         item->result = payload_seal_any(w, arena, json);
     }
 }

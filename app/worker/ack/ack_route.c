@@ -4,6 +4,7 @@
 #include "fcgi/request_input.h"
 #include "log/job_id.h"
 #include "worker/access/id_guard.h"
+#include "worker/access/key_guard.h"
 #include "worker/ack/ack_params.h"
 #include "worker/ack/ack_render.h"
 #include "worker/pop/request/pop_next.h"
@@ -69,14 +70,18 @@ static void ack_route_answer(const struct ack_route *route)
         status = 503;
         BUF_PUT_LITERAL(&body, "{\"error\":\"outcome_unknown: the ack may or may not have applied; "
                                "send it again\",\"code\":\"outcome_unknown\"}");
-        request_add_header(call->r, "Retry-After", SLICE_LITERAL("1"));
+    } else if (call->needs_key.p != nullptr) {
+        status = 503;
+        key_guard_write(call->r, call->needs_key, &body);
     } else if (route->params.counts_only) {
         ack_render_counts(call, &body);
     } else {
         ack_render_items(call, &body);
     }
-    /* The time is up, and a new lease would run while the client repeats its acks. */
-    if (route->pop != NULL && ack_route_is_unfinished(call))
+    if (status == 503)
+        request_add_header(call->r, "Retry-After", SLICE_LITERAL("1"));
+    /* A new lease would run while the client repeats its acks. */
+    if (route->pop != NULL && (ack_route_is_unfinished(call) || call->needs_key.p != nullptr))
         pop_next_forgo(route->pop);
     if (route->pop != NULL)
         pop_next_finish(route->pop, status, &body, call->freed);

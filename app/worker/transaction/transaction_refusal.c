@@ -4,6 +4,7 @@
 #include "base/logger.h"
 #include "pg/sqlstate.h"
 #include "wire/json_write.h"
+#include "worker/access/key_guard.h"
 #include "worker/core/observe.h"
 #include "worker/items/item_render.h"
 #include "worker/transaction/transaction_rollback.h"
@@ -108,6 +109,8 @@ void transaction_answer_failure(struct transaction *t, const struct pg_outcome *
         transaction_refuse(t);
     } else if (t->pg.unsettled) { /* any other error says nothing about the earlier try */
         transaction_answer_unknown(t);
+    } else if (key_guard_refused_queue(outcome).p != nullptr) {
+        key_guard_answer(t->r, key_guard_refused_queue(outcome));
     } else if (!refused) {
         transaction_answer_timeout(t);
     } else {

@@ -5,7 +5,7 @@
 --             p_hash  the caller's hash of its transaction id, for a row that has none
 -- Returns:    at most one row, with these columns of job_attempts. The caller inserts it, and trims
 --             if that is due.
--- Algorithm:  a result in plain text is dropped where a payload would be refused (key_guard.h).
+-- Raises:     those of job_result_refuse_v1, where a payload in plain text would be refused too
 -- Tables:     log_segments (read)
 -- Locks:      the caller holds the row
 create or replace function queen.job_attempt_entry_v1(
@@ -39,7 +39,8 @@ as $$
            queen.job_attempt_hash_v1(coalesce(p_job.hash, p_hash)),
            p_outcome, left(p_error, 2000),
            case
-               when p_queue.encryption_enabled and substr(p_result, 1, 1) <> e'\\x01' then ''
+               when p_queue.encryption_enabled and substr(p_result, 1, 1) not in ('', e'\\x01')
+                   then queen.job_result_refuse_v1(p_queue.name)
                else p_result
            end,
            coalesce(

@@ -39,9 +39,9 @@ const hasPartition = async (wanted) => (await storedPartitions(c.instance)).some
 
 const postgres = (command) => run(path.join(checkout, 'deploy/private-postgres.sh'), [command, c.instance.runDir], { env: c.instance.env });
 
-function assertRefused(answer, what) {
+function assertRefused(answer, what, queue = SECRET) {
     assert.deepEqual([answer.status, answer.json.code, answer.headers['retry-after']], [503, 'encryption_key_missing', '1'], `${what}: ${answer.text}`);
-    assertError(answer, 503, /"secret" is encrypted.*QUEEN_ENCRYPTION_KEY/);
+    assertError(answer, 503, new RegExp(`"${queue}" is encrypted.*QUEEN_ENCRYPTION_KEY`));
 }
 
 async function assertNotSpooled() {
@@ -121,8 +121,15 @@ it("a job's progress and result, and a reader's copies, are not stored as plain 
     const progress = await post('jobs/jobs/job/progress', { leaseId: job.leaseId, progress: 'text' });
     assert.equal(progress.json.code, 'encryption_key_missing', progress.text);
     const { transactionId, partitionId, leaseId } = job;
-    assert.equal((await post('ack', { transactionId, partitionId, leaseId, status: 'completed', result: 'in plain text' })).json[0].success, true);
-    assert.doesNotMatch((await c.queen.get('/api/v1/jobs/jobs/job')).text, /in plain text/);
+    const ack = { transactionId, partitionId, leaseId, status: 'completed' }, withResult = { ...ack, result: 'in plain text' };
+    for (const [route, body] of Object.entries({
+        ack: withResult,
+        'ack/batch': { acknowledgments: [withResult] },
+        transaction: { operations: [{ type: 'ack', ...withResult }, { type: 'push', queue: PLAIN, partition: 'refused', payload: 1 }] },
+    })) assertRefused(await post(route, body), route, 'jobs');
+    assert.equal(await hasPartition('refused'), false);
+    assert.equal((await c.queen.get('/api/v1/jobs/jobs/job')).json.state, 'running');
+    assert.equal((await post('ack', ack)).json[0].success, true);
     await push(PLAIN);
     await until(async () => (await lastObstacle(c.instance, 'reader')).startsWith('no_key'), 'the reader waits for a key');
     assert.deepEqual(await messages('reader'), []);
