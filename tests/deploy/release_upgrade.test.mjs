@@ -61,6 +61,22 @@ it('queen upgrade restarts 1.2.0 once no other old host is connected, and loses 
     const onOther = new Queen(other);
     t.after(() => onOther.close());
     assert.equal((await onOther.pushItems([{ queue: 'kept', payload: 1 }])).json[0].status, 'failed', 'it stores no push');
+    const health = await onOther.get('/health');
+    assert.deepEqual([health.status, health.json.schema], [503, 'missing']);
+    await queen.push('kept', ['unread']);
+    for (const [route, body] of Object.entries({
+        locks: [{ op: 'acquire', name: 'held', owner: 'old', ttlSeconds: 60 }],
+        kv: [{ op: 'put', ns: 'n', key: 'k', value: 1, ttlSeconds: 60 }],
+        timers: [{ op: 'schedule', queue: 'kept', timerKey: 'k', txn: 't', delayMs: 60000, payload: btoa('1') }],
+        'ephemeral/push': { queue: 'brief', messages: [{ payload: 1 }] },
+    })) {
+        const answer = await onOther.post(`/api/v1/${route}`, body);
+        assert.equal(answer.status, 500, `${route}: ${answer.text}`);
+    }
+    for (const route of ['pop/queue/kept?consumerGroup=old', 'ephemeral/pop?queue=brief']) {
+        const answer = await onOther.get(`/api/v1/${route}`);
+        assert.ok(answer.status >= 500, `${route}: ${answer.status} ${answer.text}`);
+    }
     await other.down();
     await assert.rejects(other.up(), /Queen 2.0.0 or later is required/);
 });

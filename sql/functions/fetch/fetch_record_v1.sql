@@ -20,7 +20,7 @@ begin
     cross join lateral queen.queue_is_subscribed_v1(q.id) as s
     where not s.subscribed
       and (
-          select f.fetched_at > now() - interval '1 hour'
+          select f.fetched_at between now() - interval '1 hour' and clock_timestamp()
           from queen.queue_fetches f
           where f.queue_id = q.id
       ) is not true

@@ -34,7 +34,8 @@ begin
     join queen.queues source on source.id = link.source_id
     join queen.log_groups place on place.id = link.group_id
     where hidden.name = p_hidden
-      and (link.obstacle_at > c_now - interval '3 seconds') is not true
+      and (link.obstacle_at between c_now - interval '3 seconds' and clock_timestamp())
+          is not true
       and queen.claim_pause_v1(source, place.consumer_group) is null;
     if not found then
         return;

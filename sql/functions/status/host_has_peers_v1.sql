@@ -29,7 +29,8 @@ begin
         update queen.metrics_last own
         set answered_at = clock_timestamp()
         where (own.host, own.instance) = (p_host, p_instance)
-          and greatest(own.taken_at, own.answered_at) < v_others.reported_at;
+          and greatest(own.taken_at, own.answered_at)
+              not between v_others.reported_at and clock_timestamp();
     end if;
     if greatest(v_others.reported_at, v_others.answered_at) > c_since then
         return true;

@@ -32,6 +32,9 @@ begin
     if v_last.host is null then
         return false;
     end if;
+    if v_last.taken_at > v_now then -- the clock was set back, so assume the usual interval
+        v_last.taken_at := v_now - interval '1 minute';
+    end if;
     v_seconds := greatest(extract(epoch from v_now - v_last.taken_at), 0.001);
     select bool_or(u.v < queen.json_number_v1(v_last.counters, u.n)) into v_anew
     from unnest(p_counter_names, p_counters) as u (n, v);

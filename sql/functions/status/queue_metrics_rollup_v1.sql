@@ -14,7 +14,7 @@
 --             queue_usage, queue_metrics_minute, stats, backlog_minutes, backlog_changes (insert, update), queue_usage, log_failures,
 --             queue_fetches, backlog_minutes, backlog_changes, group_losses (delete), those of retry_tallies_renew_v1,
 --             group_lag_add_v1, group_history_purge_v1, workers_purge_v1, lease_holders_trim_v1,
---             message_counts_purge_v1, metrics_conflated_v1 and queue_sizes_trim_v1
+--             message_counts_purge_v1, metrics_conflated_v1, histories_rewind_v1 and queue_sizes_trim_v1
 -- Locks:      advisory (try), those of queue_sizes_trim_v1
 create or replace function queen.queue_metrics_rollup_v1(p_min_age_s int, out queues bigint, out partitions bigint)
 language plpgsql
@@ -38,7 +38,10 @@ begin
         return;
     end if;
     v_last := (select s.measured_at from queen.stats s where s.topic = 'lag');
-    if v_last > v_now - make_interval(secs => p_min_age_s) then
+    if v_last > clock_timestamp() then -- the clock was set back, so assume the usual interval
+        v_last := v_now - interval '1 minute';
+        perform queen.histories_rewind_v1(c_minute);
+    elsif v_last > v_now - make_interval(secs => p_min_age_s) then
         return;
     end if;
     v_young := least(v_last, v_now - interval '5 minutes');

@@ -19,7 +19,8 @@ begin
            case when min(sent.name) = max(sent.name) then min(sent.name) end, now()
     from unnest(p_tenants, p_tags, p_names) as sent (tenant, tag, name)
     where (
-        select stored.name = sent.name and stored.seen_at > now() - interval '1 minute'
+        select stored.name = sent.name
+               and stored.seen_at between now() - interval '1 minute' and clock_timestamp()
         from queen.lease_holders as stored
         where stored.tenant = sent.tenant::text and stored.tag = sent.tag collate "C"
     ) is not true
