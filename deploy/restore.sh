@@ -118,7 +118,8 @@ begin
         raise 'role % does not own the schema queen: set QUEEN_DATABASE_URL to connect as %', current_user, v_owner;
     elsif not has_database_privilege(current_database(), 'create') then
         raise 'a restore needs: grant create on database % to %', quote_ident(current_database()), quote_ident(current_user);
-    elsif to_regclass('queen.schema_functions') is null and exists (select from pg_class where relnamespace = 'queen'::regnamespace) then
+    elsif coalesce(to_regclass('queen.function_files'), to_regclass('queen.schema_functions')) is null
+        and exists (select from pg_class where relnamespace = 'queen'::regnamespace) then
         raise 'the schema queen belongs to another program: name a separate database in QUEEN_DATABASE_URL';
     end if;
 

@@ -1751,7 +1751,7 @@ create table queen.schema_migrations (
 );
 
 -- The files of functions/ that queenctl migrate has applied. It drops only functions that are named here.
-create table queen.schema_functions (
+create table queen.function_files (
     name text not null,
     checksum text not null,
     applied_at timestamptz not null default clock_timestamp(),

@@ -219,10 +219,7 @@ static void schema_check(struct findings *f, PGconn *pg)
     int64_t version, served;
     struct err err;
     f->check = "schema";
-    if (!sql_number(pg,
-                    "select max(number) from queen.schema_migrations"
-                    " where exists (select from queen.schema_functions)",
-                    &version, NULL))
+    if (!sql_number(pg, "select max(number) from queen.schema_migrations", &version, NULL))
         finding(f, SEVERITY_ERROR, "missing or not readable. Run queenctl migrate.");
     else if (!sql_number(pg, "select " REVISION_SERVED_SQL, &served, &err) ||
              !revision_check((int)served, &err))

@@ -1,6 +1,7 @@
 /* queenctl grant: lets a role run the broker without owning or changing the schema. */
 #include "base/logger.h"
 #include "ctl/ctl.h"
+#include "ctl/migrate_functions.h"
 #include "pg/sql.h"
 
 #include <stdio.h>
@@ -22,8 +23,8 @@ static const char statements_sql[] =
     " || string_agg(format('grant %1$s on all %2$s in schema queen to %3$I;"
     "  alter default privileges for role %4$s, current_user in schema queen"
     "  grant %1$s on %2$s to %3$I;', privileges, objects, $1, nspowner::regrole), '')"
-    " || format('revoke insert, update, delete on queen.schema_migrations, queen.schema_functions"
-    "  from %I', $1)"
+    " || format('revoke insert, update, delete on queen.schema_migrations, %s from %I',"
+    "  " FUNCTION_FILES_SQL ", $1)"
     " from pg_namespace, (values ('select, insert, update, delete', 'tables'),"
     "  ('usage, select', 'sequences'), ('execute', 'routines')) kinds (privileges, objects)"
     " where nspname = 'queen'";

@@ -37,13 +37,9 @@ static const char bootstrap_sql[] =
     "  create table queen.schema_migrations (number int primary key, name text not null,"
     "   checksum text not null, applied_at timestamptz not null default clock_timestamp());"
     " end if;"
-    " if to_regclass('queen.schema_functions') is null then"
+    " if " FUNCTION_FILES_SQL " is null then"
     "  create table queen.schema_functions (name text primary key, checksum text not null,"
     "   applied_at timestamptz not null default clock_timestamp());"
-    " end if;"
-    " if not exists (select from pg_attribute where attname = 'revision'"
-    "   and attrelid = to_regclass('queen.schema_functions')) then"
-    "  alter table queen.schema_functions add column revision int not null default 0;"
     " end if;"
     " end $$";
 
@@ -189,7 +185,8 @@ static bool schema_is_ours(PGconn *pg, struct err *err)
         return false;
     if (migrations > 0)
         return true;
-    const char *own_tables = bootstrapped ? "{schema_migrations,schema_functions}" : "{}";
+    const char *own_tables =
+        bootstrapped ? "{schema_migrations,schema_functions,function_files}" : "{}";
     PGresult *r =
         sql_rows(pg,
                  "select relname from pg_class where relkind <> 'i' and relname <> all ($1)"

@@ -58,12 +58,28 @@ static bool file_is_obsolete(const char *name)
     return file_named(name) == NULL;
 }
 
+/* Gives the table of the files its present name and form (migrate_functions.h). */
+static bool records_upgrade(PGconn *pg, struct err *err)
+{
+    return sql_run(pg,
+                   "do $$ begin if to_regclass('queen.function_files') is null then"
+                   " alter table queen.schema_functions rename to function_files;"
+                   " alter table queen.function_files"
+                   "  add column if not exists revision int not null default 0;"
+                   " alter index queen.schema_functions_pkey rename to function_files_pkey;"
+                   " end if; end $$",
+                   0, NULL, err);
+}
+
 bool functions_plan_make(PGconn *pg, struct functions_plan *plan, struct err *err)
 {
+    *plan = (struct functions_plan){};
+    if (!records_upgrade(pg, err))
+        return false;
     PGresult *r = sql_rows(
-        pg, "select name, checksum, revision from queen.schema_functions order by revision desc", 0,
+        pg, "select name, checksum, revision from queen.function_files order by revision desc", 0,
         NULL, err);
-    *plan = (struct functions_plan){.recorded = r};
+    plan->recorded = r;
     if (r == NULL)
         return false;
     /* A host of an older release must not put its functions back under the others. */
@@ -108,13 +124,13 @@ static const char change_sql[] =
     "  from json_to_recordset(current_setting('queen.function_files')::json)"
     "  as f (name text, checksum text, sql text)"
     " loop"
-    "  delete from queen.schema_functions where name = v_name;"
+    "  delete from queen.function_files where name = v_name;"
     "  v_old := case when found then " SIGNATURES " else '{}' end;"
     "  v_conflicts := false;"
     "  if v_text is not null then"
     "   begin execute v_text;"
     "   exception when invalid_function_definition then v_conflicts := true; end;"
-    "   insert into queen.schema_functions (name, checksum, revision)"
+    "   insert into queen.function_files (name, checksum, revision)"
     "   values (v_name, v_checksum, v_revision);"
     "  end if;"
     "  if v_old <> '{}' and (v_text is null or v_conflicts or v_old <> " SIGNATURES ") then"
@@ -190,10 +206,10 @@ bool functions_drop_row_defaults(PGconn *pg, struct err *err)
 {
     static const char sql[] =
         "select distinct f.name from pg_proc p"
-        " join queen.schema_functions f on f.name = p.proname || '.sql'"
+        " join queen.function_files f on f.name = p.proname || '.sql'"
         " join pg_class c on c.reltype = any (p.proargtypes[p.pronargs - p.pronargdefaults:])"
         " where p.pronamespace = 'queen'::regnamespace and c.relkind = 'r'";
-    PGresult *r = sql_rows(pg, sql, 0, NULL, err);
+    PGresult *r = records_upgrade(pg, err) ? sql_rows(pg, sql, 0, NULL, err) : NULL;
     if (r == NULL)
         return false;
     struct buf files = {0};
@@ -216,7 +232,7 @@ bool functions_drop_obsolete(PGconn *pg, const struct functions_plan *plan, stru
     /* A set that differs only by what it lacks must count as newer too. */
     return changes_send(pg, &files, err) &&
            sql_run(pg,
-                   "update queen.schema_functions"
+                   "update queen.function_files"
                    " set revision = current_setting('queen.function_revision')::int",
                    0, NULL, err);
 }

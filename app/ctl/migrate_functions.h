@@ -1,6 +1,6 @@
 /* The part of queenctl migrate that makes the database's functions equal to sql/functions.
  *
- * A file defines one function, and has its name. queen.schema_functions records the files that
+ * A file defines one function, and has its name. queen.function_files records the files that
  * were applied, so a function with any other name is not Queen's and is never touched.
  * Every call belongs in a transaction that holds the lock of migrate. */
 #ifndef CTL_MIGRATE_FUNCTIONS_H
@@ -11,8 +11,13 @@
 #include <libpq-fe.h>
 
 /* How the database differs from this release. */
+/* The table of the files, or NULL. It is called schema_functions until the step that applies the
+ * functions. /health of earlier releases reads that name, and so fails from then on. */
+#define FUNCTION_FILES_SQL                                                                         \
+    "coalesce(to_regclass('queen.function_files'), to_regclass('queen.schema_functions'))"
+
 struct functions_plan {
-    PGresult *recorded; /* queen.schema_functions */
+    PGresult *recorded; /* queen.function_files */
     bool newer;         /* its functions belong to a newer release; the counts are then 0 */
     size_t changed;     /* files that are new or differ */
     size_t obsolete;    /* recorded files that this release lacks */

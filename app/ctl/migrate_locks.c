@@ -39,7 +39,7 @@ static const char take_all_sql[] =
     " v_left int := v_limit; v_slice int; v_table regclass; v_holder record;"
     " v_tables regclass[] := array(select c.oid from pg_class c"
     "  where c.relnamespace = 'queen'::regnamespace and c.relkind = 'r'"
-    "  and c.relname not in ('schema_migrations', 'schema_functions')"
+    "  and c.relname not in ('schema_migrations', 'schema_functions', 'function_files')"
     "  and pg_has_role(c.relowner, 'usage')"
     "  order by c.oid in (select l.relation from " TABLE_LOCKS
     "   where l.relation is not null and not " OWN_SESSION ") desc, c.relname <> 'queues', c.oid);"

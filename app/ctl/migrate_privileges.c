@@ -1,6 +1,7 @@
 /* Sets the privileges of the functions, tables and sequences that a step of migrate has made. */
 #include "ctl/migrate_privileges.h"
 
+#include "ctl/migrate_functions.h"
 #include "pg/sql.h"
 
 #define DEFINERS "pg_proc where pronamespace = 'queen'::regnamespace and prosecdef"
@@ -16,10 +17,11 @@
  * PUBLIC was granted every function. Migration 0540 hands the broker's own functions to its roles.
  */
 static const char begin_sql[] =
-    "do $$ declare v_function regprocedure; begin"
+    "do $$ declare v_function regprocedure; v_files text[]; begin"
     " if exists (select from " OPEN_BY_DEFAULT " and proname = 'outbox_renumber') then"
+    "  execute format('select array_agg(name) from %s', " FUNCTION_FILES_SQL ") into v_files;"
     "  for v_function in select oid from " OPEN_BY_DEFAULT " and (proname = 'outbox_renumber'"
-    "   or proname || '.sql' in (select name from queen.schema_functions))"
+    "   or proname || '.sql' = any (v_files))"
     "   and (proname not in ('safe_time_mark_raise_v1', 'sequences_repair_v1')"
     "    or exists (select from queen.schema_migrations where number = 540)) order by proname"
     "  loop"

@@ -22,7 +22,7 @@
     " and grantee not in (0, relowner)"
 
 /* Before the step's first change. Also closes Queen's functions, with a warning from the server, if
- * they were restored without their privileges. The table queen.schema_functions must exist. */
+ * they were restored without their privileges. The table of the function files must exist. */
 [[nodiscard]] bool privileges_begin(PGconn *pg, struct err *err);
 
 /* After the step's last change, in the same transaction. */

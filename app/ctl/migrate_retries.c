@@ -23,7 +23,7 @@
 #define FAR_OFFSET "(1::bigint << 52) + (hashtextextended(origin, 0) & ((1::bigint << 52) - 1))"
 
 static const char released_sql[] =
-    "select count(*) from queen.schema_functions where name = 'retry_schedule_v1.sql'";
+    "select count(*) from queen.function_files where name = 'retry_schedule_v1.sql'";
 
 static const char candidates_sql[] =
     "declare candidates no scroll cursor for select k.id,"

@@ -191,7 +191,7 @@ describe('a restore that fails its verification', () => {
         const push = (id) => sql(`select queen.push('orders', 'p', '1'::jsonb, '${id}')`);
         assert.equal((await queenctl(own.QUEEN_DATABASE_URL, ['migrate'])).code, 0);
         await push('saved');
-        await sql("delete from queen.schema_functions where name like '%push.sql'");
+        await sql("delete from queen.function_files where name like '%push.sql'");
         await expect(0, /backed up/, ['backup', 'outdated.dump'], own);
         await sql(`delete from queen.outbox;
             create function public.stall_migrate() returns event_trigger language plpgsql as $$ begin

@@ -9,7 +9,7 @@ import { buildRelease, skipUnlessBuilt } from '../lib/release.mjs';
 
 const RELEASE = '535af11d'; // its upgrade locks every table
 const STEP_ROUND_TRIPS = 25; // without those of its migrations, which take two each
-const OUTDATE_ALL = "update queen.schema_functions set checksum = 'old'";
+const OUTDATE_ALL = "update queen.function_files set checksum = 'old'";
 let server;
 
 before(async () => {
@@ -56,7 +56,7 @@ for (const [cause, statement, text] of [
         t.after(() => server.psql('drop function fail cascade'));
         const { code, output } = await queenctl(databaseUrl([server]), ['migrate']);
         assert.match(output, new RegExp(`functions: .*push_unique\\.sql: .*${text}`, 's'));
-        assert.deepEqual([code, await server.psql('select distinct checksum from queen.schema_functions')], [1, 'old']);
+        assert.deepEqual([code, await server.psql('select distinct checksum from queen.function_files')], [1, 'old']);
     });
 }
 
@@ -66,5 +66,5 @@ it('tries again if a file is refused a lock', async () => {
         end $$; create event trigger refuse on ddl_command_end when tag in ('CREATE TRIGGER') execute function refuse()`);
     const { code, output } = await queenctl(databaseUrl([server]), ['migrate']);
     assert.match(output, /the migration waits/);
-    assert.deepEqual([code, await server.psql("select count(*) from queen.schema_functions where checksum = 'old'")], [0, '0']);
+    assert.deepEqual([code, await server.psql("select count(*) from queen.function_files where checksum = 'old'")], [0, '0']);
 });

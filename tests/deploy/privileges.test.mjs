@@ -153,7 +153,7 @@ describe(`a database that ${WITH_HOLE} has left open`, { skip: skipFor(BEFORE_UN
         await db.sql('grant execute on function queen.push_unique_as to public; revoke execute on function queen.push_unique from shop');
         const chosen = await db.privileges();
         for (const each of [db, await db.restored()]) {
-            await each.sql("update queen.schema_functions set checksum = 'old'");
+            await each.sql("update queen.function_files set checksum = 'old'");
             assert.doesNotMatch(await each.ctl('migrate'), /revoked/);
             assertSame(await each.privileges(), chosen);
         }
@@ -238,7 +238,7 @@ describe('a current database', () => {
         it(`closes a function that had ${what}`, async () => {
             const db = await database(current);
             await db.sql(`drop function queen.push_unique_as; create function queen.push_unique_as${old} language plpgsql as 'begin return null; end';
-                update queen.schema_functions set checksum = 'old' where name = 'push_unique_as.sql'`);
+                update queen.function_files set checksum = 'old' where name = 'push_unique_as.sql'`);
             await db.ctl('migrate');
             assertSame(await db.privileges(), await current.privileges());
         });

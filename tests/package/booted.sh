@@ -9,7 +9,7 @@ export DEBIAN_FRONTEND=noninteractive SYSTEMD_PAGER=cat HOME=/root
 CASES=(settings restart balanced frozen_nginx work own_nginx backup move upgrade spawn_fcgi own_supervisor
     from_release from_release_failing back_to_release from_release_restricted from_release_spawn_fcgi)
 SETTINGS=/etc/queen/queen.env
-NEED_MIGRATION="update queen.schema_functions set checksum = 'other' where name = 'push.sql'"
+NEED_MIGRATION="update queen.function_files set checksum = 'other' where name = 'push.sql'"
 
 # block PAGE HEADING [NUMBER]: prints a fenced block of the section. PAGE is in /docs, unless it is an absolute path.
 block() {

@@ -191,7 +191,7 @@ select is((select string_agg(distinct c.committed::text, ' ') from queen.log_con
 
 -- An owner gets one permit of a semaphore, whatever happens while its other request is uncommitted.
 create function pg_temp.permit(p_op text, p_name text, p_owner text, p_token bigint default null) returns text language sql as $$
-    select format('select queen.locks_call_v1(%L)', jsonb_build_array(jsonb_build_object(
+    select format('select queen.locks_call_v2(%L)', jsonb_build_array(jsonb_build_object(
         'op', p_op, 'name', p_name, 'owner', p_owner, 'limit', 2, 'ttlSeconds', 600, 'slot', 1, 'token', p_token))) $$;
 select pg_temp.on('c', pg_temp.permit('acquire', 'freed', 'other')), pg_temp.do('a', 'begin'),
        pg_temp.on('a', pg_temp.permit('acquire', 'freed', 'me')) \g /dev/null

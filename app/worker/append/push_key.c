@@ -12,7 +12,7 @@ enum { FIRST_PAUSE_MS = 2, LONGEST_PAUSE_MS = 128 };
 
 PG_STATEMENT(claim_statement, "push_keys",
              "select ordinal, leader, digest, message_id, txn, log_offset"
-             " from queen.job_keys_claim_v1($1, $2, $3, $4, $5, $6, $7)",
+             " from queen.job_keys_claim_v2($1, $2, $3, $4, $5, $6, $7)",
              PG_TEXT_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_BYTEA_ARRAY, PG_UUID_ARRAY,
              PG_INT8_ARRAY, PG_BOOL);
 enum { CLAIM_ORDINAL, CLAIM_LEADER, CLAIM_DIGEST, CLAIM_MESSAGE_ID, CLAIM_TXN, CLAIM_OFFSET };

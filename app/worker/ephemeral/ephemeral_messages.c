@@ -13,12 +13,12 @@
 
 enum { EPHEMERAL_MAX_BATCH = 10000 };
 
-PG_STATEMENT(push_statement, "ephemeral_push", "select queen.ephemeral_push_v1($1, $2, $3, $4)",
+PG_STATEMENT(push_statement, "ephemeral_push", "select queen.ephemeral_push_v2($1, $2, $3, $4)",
              PG_TEXT, PG_TEXT, PG_BYTEA_ARRAY, PG_INT4_ARRAY);
 
 PG_STATEMENT(pop_statement, "ephemeral_pop",
              "select id, partition, attempts, payload, wait_ms, missing_key"
-             " from queen.ephemeral_pop_v1($1, $2, $3, $4, $5, $6, $7)",
+             " from queen.ephemeral_pop_v2($1, $2, $3, $4, $5, $6, $7)",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_BOOL, PG_BOOL, PG_BYTEA_ARRAY);
 enum { POP_ID, POP_PARTITION, POP_ATTEMPTS, POP_PAYLOAD, POP_WAIT_MS, POP_MISSING_KEY };
 

@@ -13,7 +13,7 @@
 
 enum { KV_MAX_OPS = 256, KV_MAX_NAMESPACES = 1000, KV_LIST_BYTES = 4 * 1024 * 1024 };
 
-PG_STATEMENT(call_statement, "kv_call", "select index, result from queen.kv_call_v1($1::jsonb, $2)",
+PG_STATEMENT(call_statement, "kv_call", "select index, result from queen.kv_call_v2($1::jsonb, $2)",
              PG_TEXT, PG_TEXT_ARRAY);
 enum { CALL_INDEX, CALL_RESULT };
 
@@ -156,7 +156,7 @@ static struct kv_result kv_result_read(const PGresult *r, int row)
     struct err err;
     if (!json_validate(pg_get_bytes(r, row, CALL_RESULT), &result, &err) ||
         !json_pick(result, fields, 4, &err))
-        die("kv_call_v1 gave a result that cannot be read: %s", err.text);
+        die("kv_call_v2 gave a result that cannot be read: %s", err.text);
     return out;
 }
 

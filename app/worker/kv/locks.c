@@ -1,4 +1,4 @@
-/* POST /api/v1/locks: validates the operations, which queen.locks_call_v1 decides. */
+/* POST /api/v1/locks: validates the operations, which queen.locks_call_v2 decides. */
 #include "worker/kv/locks.h"
 
 #include "wire/json_field.h"
@@ -15,7 +15,7 @@ enum { LOCKS_MAX_OPS = 64, LOCKS_MAX_PERMITS = 4096, LOCK_MAX_LIMIT = 1024, LOCK
 /* "queen-locks." takes the rest of a key's namespace. */
 enum { LOCK_NAMESPACE_BYTES = 52 };
 
-PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v1($1::jsonb)", PG_TEXT);
+PG_STATEMENT(locks_statement, "locks_call", "select queen.locks_call_v2($1::jsonb)", PG_TEXT);
 
 struct locks_reader {
     struct arena *arena;

@@ -15,10 +15,9 @@
 
 enum { HEALTH_DEADLINE_MS = 2000 };
 
-/* The schema's version, or 0 until the first migrate has applied the functions. */
+/* The schema's version. The newest migration commits with the functions, or after them. */
 PG_STATEMENT(ping_statement, "ping",
-             "select coalesce(max(number), 0) from queen.schema_migrations"
-             " where exists (select from queen.schema_functions)");
+             "select coalesce(max(number), 0) from queen.schema_migrations");
 
 struct health_check {
     struct pg_job job;

@@ -8,7 +8,7 @@
 enum { PARTITIONS_PER_CALL = 1000, CLAIM_DEFAULT_S = 30, CLAIM_MAX_S = 86400 };
 
 PG_STATEMENT(claim_statement, "streams_claim",
-             "select queen.streams_claim_v1($1::uuid, $2, $3::jsonb -> 'ids', $4, $5,"
+             "select queen.streams_claim_v2($1::uuid, $2, $3::jsonb -> 'ids', $4, $5,"
              " $3::jsonb -> 'sent')"
              " from queen.lease_holders_add_v1(array[$6::uuid], array[$7], array[nullif($8, '')])",
              PG_TEXT, PG_TEXT, PG_TEXT, PG_TEXT, PG_INT4, PG_TEXT, PG_TEXT, PG_TEXT);

@@ -28,7 +28,7 @@ PG_STATEMENT(apply_statement, "timers_apply",
              " from queen.log_timers_apply_v1($1, $2, $3, $4, $5, $6, $7, $8, $9, null,"
              "  p_owner => $10, p_own_ids => $11, p_granted => $12::jsonb[]) as a"
              " left join lateral (select frame, blob"
-             "  from queen.log_timers_get_v1($2[a.ordinal], $3[a.ordinal])"
+             "  from queen.log_timers_get_v2($2[a.ordinal], $3[a.ordinal])"
              "  where a.status = 'cancelled' and a.txn is null offset 0) as retry on true"
              " order by ordinal",
              TIMER_PARAM_TYPES, PG_TEXT, PG_UUID_ARRAY, PG_TEXT_ARRAY);
@@ -40,7 +40,7 @@ PG_STATEMENT(unowned_statement, "timers_unowned",
 
 PG_STATEMENT(get_statement, "timers_get",
              "select timer_key, partition, deliver_at, txn, message_id, attempts, last_error,"
-             " created_at, updated_at, blob, frame from queen.log_timers_get_v1($1, $2)"
+             " created_at, updated_at, blob, frame from queen.log_timers_get_v2($1, $2)"
              " where queen.timer_grant_check_v1(nullif($3, '')::jsonb, timer_key, partition)",
              PG_TEXT, PG_TEXT, PG_TEXT);
 

@@ -72,6 +72,6 @@ export function installAgain(directory, text, programs = ['worker', 'flusher', '
 }
 
 /* Gives the next migration a function to create, and makes that fail until the event trigger `refuse` is dropped. */
-export const REFUSE_MIGRATION = `update queen.schema_functions set checksum = 'other' where name = 'push.sql';
+export const REFUSE_MIGRATION = `update queen.function_files set checksum = 'other' where name = 'push.sql';
     create function public.refuse() returns event_trigger language plpgsql as $$ begin raise 'no room'; end $$;
     create event trigger refuse on ddl_command_start when tag in ('create function') execute function public.refuse()`;

@@ -31,7 +31,7 @@ const refusal = (words, route) => new RegExp(`${words} too old for the new schem
 /* Two hosts of this build on a new database. through: resolves to the server or a pooler before it. */
 function useHosts(database, through) {
     const c = { sql: (text) => server.psql(text, { database }) };
-    const state = () => c.sql('select (select count(*) from queen.schema_migrations), (select max(applied_at) from queen.schema_functions)');
+    const state = () => c.sql('select (select count(*) from queen.schema_migrations), (select max(applied_at) from queen.function_files)');
     let entry, unchanged;
 
     before(async () => {

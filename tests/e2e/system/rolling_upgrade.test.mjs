@@ -131,7 +131,7 @@ async function drain(queue, consumerGroup, parameters) {
 
 /* The reload's migration is kept from the functions until it has given way to the calls, so that it must try again. */
 async function reloadSlowly(instance) {
-    const resume = await hold(first.instance, 'lock table queen.schema_functions');
+    const resume = await hold(first.instance, 'lock table queen.function_files');
     const waits = async () => await first.instance.psql(`select count(*) from pg_stat_activity where application_name = 'queenctl' and query ~ 'virtualtransaction'`) === '1';
     const reloaded = reloadWith(instance, next);
     await Promise.race([reloaded, until(waits, 'the migration gives way', 120000)]).finally(resume);

@@ -18,7 +18,7 @@ export const expireKey = (instance, namespace, key) =>
 export const expireLock = (instance, name) => instance.psql(`update queen.kv set expires_at = now() where key = ${literal(`${name}#0`)}`);
 
 /* SQL that runs the operation `check`. */
-export const checkKeySql = (ns, key, expect) => `select queen.kv_call_v1(${literal(JSON.stringify([{ op: 'check', ns, key, expect }]))}, '{null}')`;
+export const checkKeySql = (ns, key, expect) => `select queen.kv_call_v2(${literal(JSON.stringify([{ op: 'check', ns, key, expect }]))}, '{null}')`;
 
 /* SQL that applies operations at a Unix time, and gives a row of JSON for each. */
 export function applyKvSql(ops, now) {

@@ -4,12 +4,12 @@
 export const forgetMigrations = (instance) => instance.psql('delete from queen.schema_migrations where number > 1');
 
 /* The next migration has to replace a function. */
-export const OUTDATE_FUNCTION = "update queen.schema_functions set checksum = 'old' where name = 'uuid_v7_v1.sql'";
+export const OUTDATE_FUNCTION = "update queen.function_files set checksum = 'old' where name = 'uuid_v7_v1.sql'";
 
 /* Statements that only the schema's owner may run. */
 export const SCHEMA_CHANGES = ['create table queen.t ()', 'alter table queen.kv add n int', 'truncate queen.kv', 'drop function queen.uuid_v7_v1',
     'delete from queen.schema_migrations'];
-export const RECORD_CHANGES = ['queen.schema_migrations', 'queen.schema_functions']
+export const RECORD_CHANGES = ['queen.schema_migrations', 'queen.function_files']
     .flatMap((table) => [`insert into ${table} default values`, `update ${table} set name = name`, `delete from ${table}`]);
 
 /* Each creates another program's schema queen, with a table that is named like one of the broker's. */

@@ -9,11 +9,11 @@ declare
     v_done boolean;
 begin
     foreach n in array array[10, p_count] loop
-        perform queen.ephemeral_push_v1('q', repeat('p', 200), array_fill('1'::bytea, array[n]),
+        perform queen.ephemeral_push_v2('q', repeat('p', 200), array_fill('1'::bytea, array[n]),
                                         array_fill(1, array[n]));
         foreach v_done in array array[false, n > 10] loop
             perform queen.ephemeral_ack_v1('q', repeat('g', 200), array_agg(id), array_agg(v_done))
-            from queen.ephemeral_pop_v1('q', '', repeat('g', 200), n, false, false, '{}');
+            from queen.ephemeral_pop_v2('q', '', repeat('g', 200), n, false, false, '{}');
         end loop;
         perform queen.ephemeral_reset_v1('q');
     end loop;

@@ -84,7 +84,7 @@ select is((select count(*) from queen.job_keys where check_at > now()) || ' of '
 select count(queen.job_key_claim_v1(q, 'earlier', pg_temp.hash('e' || n), 'e', gen_random_uuid(), now() + (1000 - n) * interval '1 hour', false))
 from (values ('few done', 100), ('many done', 400)) as v (q, size), generate_series(1, size) as n \g /dev/null
 select is(count(*), 498::bigint, 'a key keeps each job that an earlier one replaces') from queen.job_keys where kept_for is not null;
-select pg_temp.is_flat('a claim beside those jobs', $$select not exists (select from queen.job_keys_claim_v1(array[$1 || ' done'], '{earlier}',
+select pg_temp.is_flat('a claim beside those jobs', $$select not exists (select from queen.job_keys_claim_v2(array[$1 || ' done'], '{earlier}',
     array[pg_temp.hash('late')], '{late}', array[gen_random_uuid()], '{31536000000000}', false))$$);
 
 select pg_temp.configure('unread', '{"profile": "jobs"}'), pg_temp.add('unread', 0, 1) \g /dev/null

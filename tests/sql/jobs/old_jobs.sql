@@ -22,7 +22,7 @@ language sql as $$
 create function pg_temp.fire(p_limit int default 100) returns bigint language sql as $$
     select f.fired from queen.log_timers_fire_v2(p_limit, 1000) as f where f.queue is null $$;
 create function pg_temp.claim(p_id uuid default gen_random_uuid()) returns text language sql as $$
-    select from queen.job_keys_claim_v1('{q}', '{key}', array[pg_temp.hash(p_id::text)], '{t}', array[p_id], '{0}',
+    select from queen.job_keys_claim_v2('{q}', '{key}', array[pg_temp.hash(p_id::text)], '{t}', array[p_id], '{0}',
                                         p_patient => false);
     select p_id::text $$;
 create function pg_temp.tick() returns void language sql as $$

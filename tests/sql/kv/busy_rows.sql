@@ -21,7 +21,7 @@ create function put_many(p_keys text[]) returns text[] language sql as $$
     select queen.kv_apply_v1(jsonb_agg(jsonb_build_object('op', 'put', 'ns', 'n', 'key', k, 'forever', true)), array_agg('7'::text), null, false)
     from unnest(p_keys) as k $$;
 create function permit(p_op text, p_name text, p_token jsonb default null) returns jsonb language sql as $$
-    select queen.locks_call_v1(jsonb_build_array(jsonb_build_object(
+    select queen.locks_call_v2(jsonb_build_array(jsonb_build_object(
         'op', p_op, 'name', p_name, 'owner', 'me', 'limit', 1, 'ttlSeconds', 600, 'token', p_token)))::jsonb #> '{results,0}' $$;
 
 create function pg_temp.blocks(p_table regclass) returns bigint language sql as $$

@@ -127,10 +127,10 @@ select throws_matching($$ select queen.kv_apply_v1('[{"op":"put","ns":"n","key":
     {"op":"putIfAbsent","ns":"n","key":"b","forever":true,"required":true}]', '{5,6}', null, true) $$, '^kv_precondition_failed', 'a lost required raises');
 select is((select index is null and result::jsonb - 'version' =
                   '{"index":1,"op":"putIfAbsent","ns":"n","key":"b","reason":"exists","value":1}'
-           from queen.kv_call_v1('[{"op":"put","ns":"n","key":"x1","forever":true},{"op":"putIfAbsent","ns":"n","key":"b","forever":true,"required":true}]', '{5,6}')),
+           from queen.kv_call_v2('[{"op":"put","ns":"n","key":"x1","forever":true},{"op":"putIfAbsent","ns":"n","key":"b","forever":true,"required":true}]', '{5,6}')),
           true, 'as a call of its own it is told');
 select is(pg_temp.one(pg_temp.op('get', 'x1')) -> 'found', 'false', 'and nothing was written');
-select is((select count(*) from queen.kv_call_v1('[{"op":"put","ns":"n","key":"x1","forever":true,"required":true},{"op":"get","ns":"n","key":"x1"}]', '{5,null}')), 2::bigint, 'a required that applies');
+select is((select count(*) from queen.kv_call_v2('[{"op":"put","ns":"n","key":"x1","forever":true,"required":true},{"op":"get","ns":"n","key":"x1"}]', '{5,null}')), 2::bigint, 'a required that applies');
 
 -- refusals
 select pg_temp.is_refused('{"op":"put","ns":"n","key":"k"}', '22023', 'kv_expiry_not_specified');

@@ -100,7 +100,7 @@ select is(pg_temp.room('c'), 'places 1', 'a lease from between two limits counts
 select pg_temp.fill('s', 2, '{"maxConcurrency": 1}'), pg_temp.pop('s', 'w', p_auto => true) \g /dev/null
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 's', '') returning id as query \gset
 select queen.group_pause_v1('g', 's', true, p_dry_run => false) \g /dev/null
-select alike(queen.streams_claim_v1(:'query', 'g', jsonb_build_array(pg_temp.pid('s', 'p1')), 'idle', 60), '%"claimed"%',
+select alike(queen.streams_claim_v2(:'query', 'g', jsonb_build_array(pg_temp.pid('s', 'p1')), 'idle', 60), '%"claimed"%',
              'a stream claim delivers nothing, so a pause allows it');
 select queen.group_pause_v1('g', 's', false, p_dry_run => false) \g /dev/null
 select is(pg_temp.pop('s', 'w', 1), 'p2:a', 'and it takes no place');

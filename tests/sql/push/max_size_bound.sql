@@ -97,7 +97,7 @@ select pg_temp.holds('walk.letter', 2, 'or gets a dead letter');
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 'walk.stream', '');
 select pg_temp.consume('walk.stream') \g /dev/null
 select queen.log_retention_cut_v1(pg_temp.pid('walk.stream'), 'infinity', null, 9) \g /dev/null
-select queen.streams_claim_v1(id, 'away', to_jsonb(array[pg_temp.pid('walk.stream')]), 'claim', 60) from queen.stream_queries \g /dev/null
+select queen.streams_claim_v2(id, 'away', to_jsonb(array[pg_temp.pid('walk.stream')]), 'claim', 60) from queen.stream_queries \g /dev/null
 select pg_temp.push('walk.stream', 'p', '{d,e}'), pg_temp.pop('walk.stream', 'w', p_auto => true), pg_temp.recount('walk.stream') \g /dev/null
 select queen.streams_ack_v1(pg_temp.pid('walk.stream'), 'away', 'claim', true, 1, true) \g /dev/null
 select pg_temp.holds('walk.stream', 2, 'or acks what a stream has claimed');

@@ -101,8 +101,8 @@ select is((select string_agg(timer_key, ' ') from queen.log_timers_page_v2('q', 
           'no message follows the first 64 MiB');
 select is(queen.log_timers_count_v1('q', 'a'), 3::bigint, 'count by prefix');
 select is(queen.log_timers_count_v1('q', 'x'), 0::bigint, 'count of nothing');
-select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_get_v1('q', 'aa')), 'Default<aa>', 'one timer');
-select is((select count(*) from queen.log_timers_get_v1('q', 'zz')), 0::bigint, 'none');
+select is((select partition || convert_from(blob, 'UTF8') from queen.log_timers_get_v2('q', 'aa')), 'Default<aa>', 'one timer');
+select is((select count(*) from queen.log_timers_get_v2('q', 'zz')), 0::bigint, 'none');
 
 -- a queue's end
 select is((queen.queue_delete_v2('q', null, null, null, p_force => false)).existed, true, 'the queue is deleted');

@@ -27,7 +27,7 @@ select is((select count(*) from queen.log_work where partition_id = pg_temp.pid(
 -- The lease of a stream claim covers no message, and is found without its partitions.
 select pg_temp.ack('q', 'w', '1:completed', 'g', 'a'), pg_temp.upkeep();
 insert into queen.stream_queries (name, source_queue, config_hash) values ('s', 'q', '');
-select queen.streams_claim_v1(id, 'g', to_jsonb(array[pg_temp.pid('q', 'a')]), 'claim', 60), pg_temp.upkeep() from queen.stream_queries;
+select queen.streams_claim_v2(id, 'g', to_jsonb(array[pg_temp.pid('q', 'a')]), 'claim', 60), pg_temp.upkeep() from queen.stream_queries;
 select is((select renewed from queen.log_renew_lease_v2('claim', 60, p_partition_ids => null)), 1, 'a stream claim in a resting partition can be renewed');
 
 -- A queue that takes several steps to seed.

@@ -84,13 +84,13 @@ static void migrate_concurrently(void **)
     }
     assert_int_equal(COUNT("queen.schema_migrations where number <> 2"),
                      files_of("sql/migrations/*.sql"));
-    assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
+    assert_int_equal(COUNT("queen.function_files"), files_of("sql/functions/*/*.sql"));
     assert_true(COUNT("pg_proc where pronamespace = 'queen'::regnamespace") > 0);
     /* Nothing is left to do. */
-    ASK("create table before as select * from queen.schema_functions");
+    ASK("create table before as select * from queen.function_files");
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_true(file_has(output, " 0 migrations and 0 function files applied"));
-    assert_int_equal(COUNT("queen.schema_functions f join before b using (name, applied_at)"),
+    assert_int_equal(COUNT("queen.function_files f join before b using (name, applied_at)"),
                      COUNT("before"));
     ASK("drop table before");
 }
@@ -112,7 +112,7 @@ static void embedded_as_written(void **)
                        (unsigned long long)hash.low64);
         assert_string_equal(ASK("select checksum from (select name, checksum from"
                                 " queen.schema_migrations union all select name, checksum from"
-                                " queen.schema_functions) f where name = '%s'",
+                                " queen.function_files) f where name = '%s'",
                                 strrchr(g.gl_pathv[i], '/') + 1),
                             hex);
     }
@@ -121,27 +121,27 @@ static void embedded_as_written(void **)
 
 static void function_changed(void **)
 {
-    ASK("update queen.schema_functions set checksum = 'old' where name ="
-        " (select min(name) from queen.schema_functions)");
+    ASK("update queen.function_files set checksum = 'old' where name ="
+        " (select min(name) from queen.function_files)");
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_true(file_has(output, " 0 migrations and 1 function files applied"));
 }
 
 static void functions_are_newer(void **)
 {
-    ASK("update queen.schema_functions set checksum = 'future', revision = 1000000 where name ="
-        " (select min(name) from queen.schema_functions)");
+    ASK("update queen.function_files set checksum = 'future', revision = 1000000 where name ="
+        " (select min(name) from queen.function_files)");
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_true(file_has(output, "belong to a newer release"));
-    assert_int_equal(COUNT("queen.schema_functions where checksum = 'future'"), 1);
-    ASK("update queen.schema_functions set revision = 0 where checksum = 'future'");
+    assert_int_equal(COUNT("queen.function_files where checksum = 'future'"), 1);
+    ASK("update queen.function_files set revision = 0 where checksum = 'future'");
     assert_int_equal(ctl("migrate", NULL), 0);
-    assert_int_equal(COUNT("queen.schema_functions where checksum = 'future'"), 0);
+    assert_int_equal(COUNT("queen.function_files where checksum = 'future'"), 0);
 }
 
 static void file_is_outdated(const char *function)
 {
-    ASK("insert into queen.schema_functions (name, checksum) values ('%s.sql', 'old')"
+    ASK("insert into queen.function_files (name, checksum) values ('%s.sql', 'old')"
         " on conflict (name) do update set checksum = 'old'",
         function);
 }
@@ -163,13 +163,13 @@ static void old_functions_are_dropped(void **)
     assert_string_equal(ASK("select pg_typeof(queen.tenant_default_v1())"), "text");
     assert_int_equal(FUNCTIONS("gone_v1"), 0);
     assert_int_equal(FUNCTIONS("users_v1"), 1);
-    assert_int_equal(COUNT("queen.schema_functions"), files_of("sql/functions/*/*.sql"));
+    assert_int_equal(COUNT("queen.function_files"), files_of("sql/functions/*/*.sql"));
 }
 
 static void users_function_with_a_new_name_is_kept(void **)
 {
     ASK("drop function queen.push_as");
-    ASK("delete from queen.schema_functions where name = 'push_as.sql'");
+    ASK("delete from queen.function_files where name = 'push_as.sql'");
     ASK("create function queen.push_as(users point) returns int return 1");
     assert_int_equal(ctl("migrate", NULL), 0);
     assert_int_equal(FUNCTIONS("push_as"), 2);

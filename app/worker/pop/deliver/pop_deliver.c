@@ -35,7 +35,7 @@ struct unpacking {
 };
 
 /* The attempt and the expired leases of the message at `offset`, from the array that
- * pop_expiries_v1 describes. */
+ * pop_expiries_v2 describes. */
 static struct pop_delivery unpack_delivery(const struct unpacking *p, int row, int64_t offset)
 {
     const struct pop_call *call = p->call;

@@ -28,12 +28,12 @@ enum {
     POP_AUTO_BATCH,
     POP_BLOCKED,
     POP_LAST_ERROR,  /* NULL unless the message comes back from its row of log_jobs */
-    POP_EXPIRIES,    /* of pop_expiries_v1; NULL for a first delivery */
+    POP_EXPIRIES,    /* of pop_expiries_v2; NULL for a first delivery */
     POP_RETRY_ERROR, /* of pop_retry_error_v1; NULL for a first delivery */
     POP_ORIGINS,     /* of filter_origins_v1 from POP_BASE on; NULL outside a hidden queue */
 };
 #define POP_RETURN_COLUMNS(group)                                                                  \
-    "last_error, case when attempt > 1 then queen.pop_expiries_v1(partition_id, " group            \
+    "last_error, case when attempt > 1 then queen.pop_expiries_v2(partition_id, " group            \
     ", case when last_error is not null then batch_end end) end,"                                  \
     " case when attempt > 1 and last_error is null"                                                \
     " then queen.pop_retry_error_v1(partition_id, " group ") end,"                                 \

@@ -1,10 +1,10 @@
--- log_timers_get_v1: one timer with its message.
+-- log_timers_get_v2: one timer with its message.
 --
 -- Parameters: p_queue, p_key  which
 -- Returns:    its row, as queue_timers_v1, or none. A held job has one only during its own delay, which can be moved.
 -- Tables:     those of queue_timers_v1
 -- Locks:      none
-create or replace function queen.log_timers_get_v1(p_queue text, p_key text)
+create or replace function queen.log_timers_get_v2(p_queue text, p_key text)
 returns table (timer_key text, partition text, deliver_at timestamptz, txn bytea, message_id uuid,
                attempts int, last_error text, created_at timestamptz, updated_at timestamptz, blob bytea, frame int)
 language plpgsql stable

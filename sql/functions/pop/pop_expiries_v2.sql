@@ -1,4 +1,4 @@
--- pop_expiries_v1: what a pop tells of the expired leases of messages that its statement has just
+-- pop_expiries_v2: what a pop tells of the expired leases of messages that its statement has just
 -- leased again.
 --
 -- Parameters: p_id  the partitionId; p_row  the offset of a job or retry; NULL for a batch
@@ -8,7 +8,7 @@
 -- Algorithm:  it is volatile, so that it sees the lease.
 -- Tables:     log_consumers, log_jobs, log_catalog, log_groups (read)
 -- Locks:      none
-create or replace function queen.pop_expiries_v1(p_id uuid, p_group text, p_row bigint)
+create or replace function queen.pop_expiries_v2(p_id uuid, p_group text, p_row bigint)
 returns bigint[]
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan

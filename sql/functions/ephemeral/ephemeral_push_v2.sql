@@ -1,11 +1,11 @@
--- ephemeral_push_v1: appends messages to a partition, all or none.
+-- ephemeral_push_v2: appends messages to a partition, all or none.
 --
 -- Parameters: p_payloads, p_sizes  aligned: the stored bytes, and the size that counts towards
 --                 maxBytes
 -- Returns:    NULL, or the error text when the queue is full and its policy is reject
 -- Tables:     ephemeral_messages (insert), those of ephemeral_open_v1
 -- Locks:      the queue's row
-create or replace function queen.ephemeral_push_v1(
+create or replace function queen.ephemeral_push_v2(
     p_name text, p_partition text, p_payloads bytea[], p_sizes int[]
 )
 returns text

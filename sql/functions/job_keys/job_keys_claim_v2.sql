@@ -1,4 +1,4 @@
--- job_keys_claim_v1: job_key_claim_v1 for the items of a request.
+-- job_keys_claim_v2: job_key_claim_v1 for the items of a request.
 --
 -- Parameters: aligned; p_delays_us  as of log_timers_apply_v1
 --             p_patient  as of job_key_claim_v1
@@ -9,7 +9,7 @@
 --             try again.
 -- Tables:     queues (read), those of job_key_claim_v1
 -- Locks:      job_keys ascending, waiting at most 0.2 s for each
-create or replace function queen.job_keys_claim_v1(
+create or replace function queen.job_keys_claim_v2(
     p_queues text[],
     p_keys bytea[],
     p_hashes bytea[],

@@ -1,4 +1,4 @@
--- streams_claim_v1: answers POST /streams/v1/claim: leases partitions that have nothing to read, so
+-- streams_claim_v2: answers POST /streams/v1/claim: leases partitions that have nothing to read, so
 -- that one runner alone closes their windows.
 --
 -- Parameters: p_partition_ids  a JSON array of UUIDs
@@ -10,7 +10,7 @@
 -- Tables:     log_consumers (update), log_work (insert), log_partitions, queues, stream_queries
 --             (read)
 -- Locks, in order: those of log_cursors_ensure_v1, cursor rows FOR UPDATE, ascending
-create or replace function queen.streams_claim_v1(
+create or replace function queen.streams_claim_v2(
     p_query_id uuid, p_group text, p_partition_ids jsonb, p_lease text, p_seconds int,
     p_sent jsonb default null
 )

@@ -1,4 +1,4 @@
--- ephemeral_pop_v1: subscribes a group and delivers its oldest messages, up to p_batch or about 64
+-- ephemeral_pop_v2: subscribes a group and delivers its oldest messages, up to p_batch or about 64
 -- MiB.
 --
 -- Parameters: p_partition  '' = any
@@ -10,7 +10,7 @@
 -- Tables:     ephemeral_cursors, ephemeral_leases (insert, update), those of ephemeral_open_v1 and
 --             ephemeral_finish_v1
 -- Locks:      the queue's row
-create or replace function queen.ephemeral_pop_v1(
+create or replace function queen.ephemeral_pop_v2(
     p_name text,
     p_partition text,
     p_group text,

@@ -1,10 +1,10 @@
--- locks_call_v1: answers POST /api/v1/locks.
+-- locks_call_v2: answers POST /api/v1/locks.
 --
 -- Parameters: p_ops  an array of operations for lock_apply_v1, each on another lock
 -- Raises:     QS001 kv_disabled, unless the call only releases
 -- Tables:     kv, system_state (read)
 -- Locks, in order: those of lock_apply_v1, ascending by namespace and key
-create or replace function queen.locks_call_v1(p_ops jsonb)
+create or replace function queen.locks_call_v2(p_ops jsonb)
 returns text
 language plpgsql
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
