@@ -2,11 +2,14 @@
 import { address, currentAddress } from './core/address.js';
 import { ApiError, get } from './core/api.js';
 import { errorText } from './core/format.js';
+import { isGranted, manages } from './core/grants.js';
+import { MIN_PAUSE_MS } from './core/pace.js';
 import { session } from './core/session.js';
 import { accountControls, signInPage } from './pages/account.js';
 import { blocksPage } from './pages/blocks.js';
 import { deadLettersPage, reasonPage } from './pages/dead_letters.js';
 import { flowPage } from './pages/flow.js';
+import { grantsPage, hasOwnGrants } from './pages/grants.js';
 import { groupPage } from './pages/group.js';
 import { groupsPage } from './pages/groups.js';
 import { jobPage } from './pages/job.js';
@@ -20,6 +23,7 @@ import { queuesPage } from './pages/queues.js';
 import { schedulesPage } from './pages/schedules.js';
 import { searchPage } from './pages/search.js';
 import { systemPage } from './pages/system.js';
+import { tenantLabel } from './pages/tenant.js';
 import { timersPage } from './pages/timers.js';
 import { tracePage, tracesPage } from './pages/traces.js';
 import { workerPage, workersPage } from './pages/workers.js';
@@ -32,8 +36,8 @@ import { dropVisits, showPage } from './ui/visits.js';
 
 /** @import {Content} from './ui/dom.js' */
 
-/** The menu. An entry leads to the first of its pages.
- * @type {{title: string, pages: Record<string, (query: Record<string, string>) => Content>, shown?: (caller: Api.Caller) => boolean}[]} */
+/** The menu. An entry leads to the first of its pages. A caller who manages no queue can open only the entries that are `byGrant`.
+ * @type {{title: string, pages: Record<string, (query: Record<string, string>) => Content>, shown?: (caller: Api.Caller) => boolean, byGrant?: boolean}[]} */
 const SECTIONS = [
     { title: 'Overview', pages: { overview: overviewPage } },
     { title: 'Queues', pages: { queues: queuesPage, queue: queuePage, job: jobPage } },
@@ -44,9 +48,10 @@ const SECTIONS = [
     { title: 'Search', pages: { search: searchPage } },
     { title: 'Traces', pages: { traces: tracesPage, trace: tracePage }, shown: (caller) => !caller.confined },
     { title: 'Dead letters', pages: { 'dead-letters': deadLettersPage, reason: reasonPage } },
-    { title: 'Timers', pages: { timers: timersPage } },
+    { title: 'Timers', pages: { timers: timersPage }, shown: () => isGranted('timers', 'read'), byGrant: true },
     { title: 'Schedules', pages: { schedules: schedulesPage } },
-    { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: (caller) => !caller.confined },
+    { title: 'Key/value', pages: { kv: kvPage, namespace: namespacePage }, shown: () => isGranted('kv', 'read'), byGrant: true },
+    { title: 'Grants', pages: { grants: grantsPage }, shown: hasOwnGrants, byGrant: true },
     { title: 'Blocks', pages: { blocks: blocksPage }, shown: (caller) => !caller.confined && (caller.authenticated || caller.tenant !== null) },
     { title: 'System', pages: { system: systemPage }, shown: (caller) => caller.seesHosts },
 ];
@@ -54,30 +59,41 @@ const SECTIONS = [
 function navigate() {
     const { caller } = session, { page, query } = currentAddress();
     if (!caller) return;
+    const offered = SECTIONS.filter(({ shown, byGrant }) => (byGrant || manages()) && (shown?.(caller) ?? true));
     const current = SECTIONS.find(({ pages }) => Object.hasOwn(pages, page));
-    fill(byId('pages'), SECTIONS.filter(({ shown }) => shown?.(caller) ?? true)
+    if (current && !offered.includes(current) && (current.byGrant || !manages())) {
+        location.replace(address(manages() ? 'overview' : 'grants'));
+        return;
+    }
+    fill(byId('pages'), offered
         .map((section) => navLink(section.title, address(Object.keys(section.pages)[0]), section === current)));
     byId('pages').querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // on a phone, the menu scrolls sideways
     showPage(() => current?.pages[page](query) ?? heading('Page not found', link('Go to the overview', 'overview')));
 }
 
+let nextStart = 0;
+
 async function start() {
+    clearTimeout(nextStart);
     session.caller = null;
     try {
         const caller = await get('whoami');
         if (caller.role === 'write-only') await get('resources/overview'); // its refusal names the roles that can read
         session.caller = caller;
         fill(byId('account'), accountControls(caller, start), button('Refresh', () => refresh()), themeButton());
+        fill(byId('tenant'), tenantLabel(caller));
         dropVisits(); // they may be those of another user or tenant
         navigate();
     } catch (error) {
         const refused = error instanceof ApiError && (error.status === 401 || error.status === 403);
         dropVisits();
         fill(byId('pages'));
+        fill(byId('tenant'));
         fill(byId('account'), themeButton());
         showPage(() => (refused ? signInPage(error, start)
             : [heading('Unavailable', ''), notice('bad', errorText(error), button('Try again', start))]));
         document.querySelector('input')?.focus();
+        if (!refused) nextStart = setTimeout(start, MIN_PAUSE_MS);
     }
 }
 

@@ -2,8 +2,9 @@
 declare namespace Api {
     interface Caller {
         authenticated: boolean; subject: string | null; role: 'admin' | 'read-write' | 'read-only' | 'write-only';
-        operator: boolean; seesHosts: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean;
+        operator: boolean; seesHosts: boolean; confined: boolean; tenant: string | null; mayChooseTenant: boolean; grants?: Grant[];
     }
+    interface Grant { queue?: string; kv?: string; timers?: string; partition?: string; group?: string; key?: string; ops: string[] }
     interface Block { sub: string; reason: string | null; createdAt: string; createdBy: string | null; endsAt: string | null }
     interface Suspension {
         tenant: string; reason: string | null; createdAt: string; createdBy: string | null;
@@ -72,7 +73,7 @@ declare namespace Api {
     interface WhyGroup {
         ownOptions?: Record<string, unknown>;
         name: string; pending: number; leases: number; lastActiveAt: string | null; holdsBack: number; holdsRetention: boolean;
-        paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean; awaitsFirstPop?: boolean;
+        paused: boolean; idle: boolean; redeliveredIfRemoved: number; skippedIfRemoved: number; removalExact: boolean; awaitsFirstPop?: boolean; filtered?: boolean;
     }
     interface Cause { cause: string; total: number; pending: number; groups: string[] }
     interface Suspects { from: number; to: number; offsets?: number[]; otherPartitions: number; headOnly: boolean }
@@ -81,7 +82,7 @@ declare namespace Api {
         cause?: string; kind?: 'job' | 'retry'; pending: number; oldestSeconds: number | null; attempts: number; retriesUsed: number; retryLimit: number;
         holder: string | null; leasedUntil: string | null; pausedUntil: string | null; delayedUntil: string | null; limitedUntil: string | null;
         expiries: number; batchSize: number; suspects: Suspects | null; lastError: { error: string; at: string; offset: number } | null;
-        head: { offset: number; transactionId: string | null; data: unknown } | null; failing?: Cursor['head']; reader?: string;
+        head: { offset: number; transactionId: string | null; data: unknown } | null; failing?: Cursor['head']; reader?: string; filtered?: boolean;
     }
     interface Message {
         id: string; transactionId: string | null; partitionId: string; queue: string; partition: string; offset: number | null; status: string;

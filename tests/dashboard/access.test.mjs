@@ -69,6 +69,7 @@ describe('dashboard access', () => {
 
     it('asks for a token and refuses one that cannot read', async () => {
         assert.equal(page.url(), `${instance.url}/mq/`);
+        assert.deepEqual(await page.getByRole('alert').allInnerTexts(), []);
         await ui.type('Token', await sign({ role: 'write-only', tenant: NORTH }));
         await ui.press('Sign in');
         await ui.sees('The token was refused');
@@ -107,6 +108,39 @@ describe('dashboard access', () => {
         await ui.confirm('is protected', 'Override and save', 'Saved');
     });
 
+    it('offers a token with only grants what they allow', async () => {
+        const admin = caller(queen, bearer(await sign({ role: 'admin', tenant: NORTH })).headers), queue = 'north.orders';
+        await admin.ok('POST', '/mq/api/v1/kv', ['ann/1', 'ann/2', 'bob/1'].map((key) => ({ op: 'put', ns: 'carts', key, value: 1, forever: true })));
+        await admin.ok('POST', '/mq/api/v1/timers', [{ op: 'schedule', queue, timerKey: 'reminder', delayMs: 3_600_000, data: 1 }]);
+        const grants = [{ kv: 'carts', key: 'ann/*', ops: ['read'] }, { kv: 'carts', key: 'ann/2', ops: ['write'] },
+            { timers: 'north.*', ops: ['read'] }, { queue, group: 'g', ops: ['consume', 'produce'] }];
+        const keys = () => page.locator('td[data-title=Key]').allInnerTexts();
+        await signIn({ role: 'read-write', tenant: NORTH, grants });
+        assert.deepEqual(await menu(), ['Timers', 'Key/value', 'Grants']);
+        await ui.visit('queues');
+        await ui.press('Show backlog');
+        assert.deepEqual(await ui.dialog.getByRole('table').locator('td:first-child').first().innerText(), 'g');
+        await ui.press('Close');
+        await ui.press('Push a test message');
+        await ui.confirm('Push a test message', 'Push', 'queued');
+        await ui.press('Open timers');
+        await ui.dialog.getByRole('textbox').fill(queue);
+        await ui.press('Open');
+        await ui.row('reminder').waitFor();
+        assert.deepEqual(await ui.row('reminder').locator('a, button').allInnerTexts(), ['Payload']);
+        await ui.follow('Key/value');
+        await ui.press('Open keys');
+        await ui.row('ann/2').waitFor();
+        assert.deepEqual([await keys(), await actions()], [['ann/1', 'ann/2'], ['Edit', 'Delete']]);
+        await ui.press('Edit');
+        await ui.confirm('ann/2', 'Save', 'Saved');
+
+        await signIn({ role: 'read-only', tenant: NORTH, queues: ['north.mail'], grants: [{ kv: 'carts', ops: ['read'] }] });
+        assert.deepEqual((await menu()).slice(-3), ['Schedules', 'Key/value', 'Grants']);
+        await ui.visit('namespace', { namespace: 'carts', prefix: 'bob/1' });
+        assert.deepEqual([await keys(), await actions()], [['bob/1'], []]);
+    });
+
     it('lets the operator see the system and switch tenants', async () => {
         await signIn({ role: 'operator' }, 'admin');
         assert.deepEqual(await queues(), []);
@@ -117,6 +151,22 @@ describe('dashboard access', () => {
         await ui.sees(SOUTH, ui.figure('Tenant'));
         assert.deepEqual(await queues(), ['south.orders']);
         assert.ok(!(await menu()).includes('System'));
+    });
+
+    it('names the tenant on a phone and in a dialog, and says if it is unknown', async (t) => {
+        const wide = page.viewportSize(), unknown = page.getByText('Unknown tenant');
+        t.after(() => page.setViewportSize(wide));
+        await page.setViewportSize({ width: 390, height: 700 });
+        await ui.visit('queue', { queue: 'south.orders' });
+        assert.ok((await ui.figure('Tenant').boundingBox()).y < 100);
+        assert.equal(await unknown.count(), 0);
+        await ui.press('Delete');
+        assert.match(await ui.dialog.innerText(), new RegExp(`Tenant: ${SOUTH}`));
+        await ui.press('Cancel', ui.dialog);
+        await ui.press('Switch tenant');
+        await ui.dialog.getByRole('textbox').fill(randomUUID());
+        await ui.press('Switch');
+        await unknown.waitFor();
     });
 
     it('asks again when the token expires, and forgets it at sign-out', async () => {

@@ -112,17 +112,18 @@ describe("a group's page", () => {
         await ui.visit('queue', { queue: other, tab: 'options' });
         await ui.follow(consumerGroup);
         await ui.sees('This group has only options so far.');
-        await ui.sees('5 inherited', ui.figure('retryLimit'));
+        await ui.sees('5 retries · inherited', ui.figure('retryLimit'));
         await ui.press('Edit options');
         await page.getByLabel('leaseTime').fill('');
         await page.getByLabel('retryLimit').fill('9');
         await page.getByLabel('No limit').check();
         await ui.confirm('Options of', 'Save', 'Saved the options.');
-        await ui.sees('9 own', ui.figure('retryLimit'));
-        assert.deepEqual([await ui.figure('leaseTime').innerText(), await ui.figure('rateLimit').innerText()], ['300 inherited', 'false own']);
+        await ui.sees('9 retries own', ui.figure('retryLimit'));
+        assert.deepEqual([await ui.figure('leaseTime').innerText(), await ui.figure('rateLimit').innerText()], ['300 seconds (5 min) · inherited', 'false own']);
         await ui.press('Remove');
         await ui.confirm('Its own options are deleted', 'Remove', 'Removed the group.');
         await ui.sees('Consumer group not found in this queue');
+        assert.deepEqual(await page.locator('main :is(button, dl, table):visible').allInnerTexts(), ['Try again']);
     });
 
     it('says so if the queue has no such group', async () => {

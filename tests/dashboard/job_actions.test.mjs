@@ -68,6 +68,10 @@ describe('dashboard on waiting jobs', () => {
         await schedule(queue, 'first');
         await ui.visit('job', { queue, transactionId: 'a' });
         await ui.press('Move');
+        await ui.type('New time', '9999-01-01T12:30');
+        await ui.press('Move 1 job');
+        await ui.dialog.locator('[role=alert], table').waitFor();
+        assert.deepEqual(await ui.dialog.locator('input').evaluateAll((inputs) => inputs.map(({ value }) => value)), ['9999-01-01T12:30'], 'a refusal keeps the input');
         await ui.type('New time', `${day}T12:30`);
         await ui.confirm('Move 1 job?', 'Move 1 job', 'Moved 1 job');
         assert.equal((await job(queue, 'a')).runAt, `${day}T03:30:00.000000Z`);

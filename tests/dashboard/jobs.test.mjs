@@ -141,7 +141,7 @@ describe('dashboard on a job queue', () => {
         await queen.post(`/api/v1/jobs/${queue}/soon/run`, {});
         await ui.press('Cancel 1 job');
         await ui.sees('no longer scheduled', ui.dialog);
-        await ui.press('Close');
+        await ui.press('Back');
     });
 
     it('finds a job with an odd id, and changes it in each group, on a phone', async () => {

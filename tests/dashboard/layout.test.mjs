@@ -61,7 +61,16 @@ describe('dashboard with long names', () => {
         ['job', { queue: jobs, transactionId: long('retrying') }, 'Cancel'], ['flow', { key }], ['worker', { id: WORKER, queue: jobs }],
         ['group', { queue, consumerGroup }, 'Seek all'], ['message', { partitionId, transactionId: long('dead') }], ['search', { text: 'customer' }],
         ['trace', { name: key }], ['reason', { queue }], ['timers', { retries: true }], ['namespace', { namespace: key.slice(0, 60) }],
+        ['grants', {}, 'Push a test message'],
     ];
+
+    /* The instance has no tokens. */
+    async function confine() {
+        const grants = [{ queue, partition, group: consumerGroup, ops: ['produce', 'consume'] }, { kv: key.slice(0, 60), key, ops: ['read', 'write'] }];
+        await ui.page.route('**/whoami', (route) => route.fulfill({ json: { role: 'admin', tenant: WORKER, confined: true, grants } }));
+        await ui.page.reload();
+        await ui.figure('Tenant').waitFor();
+    }
 
     async function faultsOnScreens(name) {
         const faults = [], folder = process.env.QUEEN_TEST_SCREENSHOTS;
@@ -92,6 +101,7 @@ describe('dashboard with long names', () => {
     it('fits a laptop and a phone', async () => {
         const faults = [];
         for (const [i, [page, query, opener]] of views().entries()) {
+            if (page === 'grants') await confine();
             await ui.visit(page, query);
             if (page === 'search') await ui.sees('Finished');
             faults.push(...await faultsOnScreens(`${i}-${page}`));

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { hostAdvice, queueAdvice } from '../../nginx/dashboard/core/findings.js';
 import { flowMeter } from '../../nginx/dashboard/core/flow.js';
-import { errorCause } from '../../nginx/dashboard/core/format.js';
+import { errorCause, unitText } from '../../nginx/dashboard/core/format.js';
 
 describe('advice', () => {
     const healthy = { database: 'connected', schema: 'ready', workers: 'running', keeper: 'running', flusher: 'running', storage: 'unwatched' };
@@ -58,6 +58,13 @@ describe('flow', () => {
     });
 
     it('shows no rate when a deletion has lowered the totals', () => assert.deepEqual(after([0, 9, 9, 0], [5, 1, 1, 0]), [NaN, NaN, '–']));
+});
+
+describe('the unit of an option', () => {
+    for (const [value, unit, text] of [
+        [0, 'seconds', 'seconds'], [90, 'seconds', 'seconds'], [604800, 'seconds', 'seconds (7 d)'], [1000, 'milliseconds', 'milliseconds (1 s)'],
+        [1, 'retries', 'retry'], [5 * 2 ** 30, 'bytes', 'bytes (5 GiB)'],
+    ]) it(`follows ${value} as ${text}`, () => assert.equal(unitText(value, unit), text));
 });
 
 describe('the line that stands for an error', () => {

@@ -129,6 +129,75 @@ describe('dashboard keeping the place', () => {
         await leaveAndReturn();
     });
 
+    it('has the page of a list in the address', async () => {
+        const queue = unique('q'), names = jobIds(52, 'p'), pageInAddress = () => new URLSearchParams(ui.page.url().split('?')[1]).get('page');
+        await c.queen.pushItems(names.map((partition) => ({ queue, partition, transactionId: partition, payload: 1 })));
+        await c.queen.post('/api/v1/kv', names.map((key) => ({ op: 'put', ns: queue, key, value: 1, forever: true })));
+        const firstCells = () => ui.page.locator('td:first-child').allTextContents();
+        for (const [page, query] of [['queue', { queue, tab: 'partitions' }], ['messages', { queue }], ['namespace', { namespace: queue }]]) {
+            await ui.visit(page, query);
+            await next();
+            const second = await firstCells();
+            assert.equal(pageInAddress(), '2', page);
+            await next();
+            const third = await firstCells();
+            await ui.visit(page, { ...query, page: 2 });
+            assert.deepEqual(await firstCells(), second, page);
+            await next();
+            assert.deepEqual(await firstCells(), third, page);
+        }
+        await ui.visit('namespace', { namespace: queue, page: 1e9 });
+        assert.deepEqual([pageInAddress(), (await firstCells()).length], ['3', 2]);
+        await ui.press('Previous');
+        await ui.sees('26–50');
+        await ui.type('Key starts with', 'p51');
+        await ui.page.locator('.pager').waitFor({ state: 'detached' });
+        assert.equal(pageInAddress(), null);
+    });
+
+    it('has the pages of the Jobs page in the address', async () => {
+        const queue = unique('paged');
+        for (const name of jobIds(11, queue)) await c.queen.configure(name, { profile: 'jobs' });
+        await ui.visit('jobs', { queue });
+        await next();
+        assert.match(ui.page.url(), /queuesPage=2/);
+        await ui.page.reload();
+        await ui.sees('11–11 of 11');
+    });
+
+    it('recovers every page from an outage by itself', async (t) => {
+        const queue = await jobQueue(c.queen, ['a']), tab = await Dashboard.open(browser, c.instance.url);
+        t.after(() => tab.page.close());
+        await tab.page.clock.install();
+        async function outage(open) {
+            await tab.page.route('**/api/v1/**', (route) => route.fulfill({ status: 503, json: { error: 'database unavailable' } }));
+            await open();
+            await tab.sees('database unavailable');
+            await tab.page.unrouteAll();
+            await tab.page.clock.fastForward('00:05');
+            await tab.page.getByText('database unavailable').first().waitFor({ state: 'detached' });
+        }
+        for (const page of ['timers', 'kv', 'traces', 'search']) await outage(() => tab.visit(page, { text: 'x' }));
+        await outage(() => tab.visit('queue', { queue }));
+        await tab.row('ready').waitFor();
+        await outage(() => tab.page.reload());
+        tab.assertClean();
+    });
+
+    it('offers nothing on the page of a queue or job that is gone, until it is back', async () => {
+        for (const page of ['job', 'queue']) {
+            const queue = await jobQueue(c.queen, ['a']), shown = () => ui.page.locator('main :is(button, dl, table):visible').allInnerTexts();
+            await ui.visit(page, { queue, transactionId: 'a' });
+            await c.queen.delete(queue);
+            await refresh();
+            assert.deepEqual(await shown(), ['Try again'], page);
+            await c.queen.configure(queue, { profile: 'jobs' });
+            await c.queen.push(queue, ['a']);
+            await refresh();
+            assert.ok((await shown()).includes('Cancel'), page);
+        }
+    });
+
     it('shares a time filter as the same moment in another zone', async () => {
         const abroad = await browser.newPage({ timezoneId: 'America/New_York' });
         for (const page of ['messages', 'search']) {

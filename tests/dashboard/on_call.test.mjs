@@ -249,7 +249,7 @@ describe('dashboard on call', () => {
         assert.deepEqual((await configureSent(() => ui.confirm('Create a queue', 'Create', `Created ${MARKUP}`))).options, {
             leaseTime: 45, rateLimit: { messages: 100, perSeconds: 60 }, namespace: MARKUP, retryScope: 'message', retentionEnabled: true,
         });
-        assert.equal(await ui.figure('leaseTime').innerText(), '45');
+        assert.equal(await ui.figure('leaseTime').innerText(), '45 seconds');
     });
 
     it("restores a default, keeps the broker's warning open, and saves nothing to a queue protected meanwhile", async () => {

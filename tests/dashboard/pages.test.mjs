@@ -175,7 +175,7 @@ describe('dashboard', () => {
         await ui.type('retryLimit', '9');
         await queen.configure('live', { leaseTime: 77 });
         await ui.confirm('7 messages', 'Save', 'Saved');
-        assert.deepEqual([await ui.figure('retryLimit').innerText(), await ui.figure('leaseTime').innerText()], ['9', '77']);
+        assert.deepEqual([await ui.figure('retryLimit').innerText(), await ui.figure('leaseTime').innerText()], ['9 retries', '77 seconds']);
         await queen.configure('live', { protected: true });
         await ui.press('Edit options');
         await ui.type('retryLimit', '8');

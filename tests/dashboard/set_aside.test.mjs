@@ -63,6 +63,36 @@ describe('setting a message aside', () => {
         });
     }
 
+    it('says that the cause is unknown if the whole batch has failed, and shows the payload', async () => {
+        const queue = await filled({ retryDelay: 900_000 }, []);
+        await c.queen.pushItems(ids.map((id) => ({ queue, partition: 'p', transactionId: id, payload: `payload of ${id}` })));
+        await (await c.queen.take(queue, ids.slice(0, 6), { ...GROUP, batch: 6 })).ack(ids.slice(0, 6).map((id) => [id, 'failed', 'j4 is invalid']));
+        for (const page of ['group', 'queue']) {
+            await ui.visit(page, { queue, consumerGroup });
+            await ui.press('Move to dead letters');
+            assert.match(await ui.dialog.innerText(), /The cause is unknown[^]*first of 6[^]*payload of j0[^]*Error of the batch\s+j4 is invalid/);
+        }
+        await ui.press('Show the batch', ui.dialog);
+        await ui.dialog.getByRole('table').waitFor();
+        assert.deepEqual(await ui.dialog.getByRole('link').allInnerTexts(), ids.slice(0, 6));
+        await ui.press('Close');
+        await ui.confirm('skips j0', 'Move', 'Moved 1 message');
+        assert.equal((await c.queen.dlq({ queue })).json.messages[0].errorMessage, 'Moved by an operator');
+    });
+
+    it('tells errors of indented JSON apart, and purges only one of them', async () => {
+        const queue = await filled({}, ['a', 'b']);
+        for (const [id, path] of [['a', 'email'], ['b', 'total']]) {
+            await (await c.queen.take(queue, [id], { ...GROUP, batch: 1 })).ack([[id, 'dlq', `Error: ${JSON.stringify([{ path }], null, 2)}`]]);
+        }
+        await c.instance.psql(`update queen.log_dlq set reason = 'Error: [' where reason like 'Error: [%'`); // as 2.0.0 has stored it
+        await ui.visit('dead-letters', { queue });
+        await ui.follow('Error: [{"path": "email"}]');
+        await ui.press('Purge all');
+        await ui.confirm('Purge 1 dead letter?', 'Purge', 'Purged 1 dead letter');
+        assert.deepEqual(await ui.page.locator('main button:visible').allInnerTexts(), []);
+    });
+
     it('leads from what needs attention to the group', async () => {
         const queue = await filled();
         await c.queen.take(queue, ids, GROUP);

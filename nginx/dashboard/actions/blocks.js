@@ -89,6 +89,7 @@ export function suspendTenant() {
             field('Reason', 'reason'),
         ],
         confirm: 'Suspend',
+        spansTenants: true,
         danger: true,
         async run({ tenant, reason }) {
             await post('system/suspensions', { tenant, reason, suspended: true });
@@ -103,6 +104,7 @@ export function endSuspension({ tenant }) {
         title: 'Resume the tenant?',
         body: `Every host serves ${tenant} again.`,
         confirm: 'Resume',
+        spansTenants: true,
         async run() {
             await post('system/suspensions', { tenant, suspended: false });
             return `Ended the suspension of ${tenant}.`;

@@ -2,10 +2,10 @@
 import { ApiError, get, path, post } from '../core/api.js';
 import { capitalized, count, groupPhrase, number } from '../core/format.js';
 import { isAdmin } from '../core/session.js';
-import { ask, show } from '../ui/dialog.js';
+import { action, ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { cursorEffects, field, messageLink, notice } from '../ui/parts.js';
-import { codeBlock, payloadPreview } from '../ui/payload.js';
+import { codeBlock, payload, payloadPreview } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
 const SHOWN_SUSPECTS = 100;
@@ -55,8 +55,28 @@ export const culprit = ({ failing, head }) => failing ?? head;
 /** A crash does not tell which message of a batch caused it. @param {Api.Cursor} cursor */
 export const suspectBatch = ({ suspects }) => (suspects?.headOnly === false ? suspects : null);
 
+export const UNKNOWN_CAUSE = 'The cause is unknown: the consumer may have failed the whole batch for any of its messages.';
+
+/** The broker records only the first nack of a batch, so a nack of the head does not tell which message has failed.
+ * @param {Api.Cursor} cursor */
+export function failedAsBatch({ kind, failing, lastError, retriesUsed, batchSize }) {
+    return !kind && !failing && batchSize > 1 && (lastError !== null || retriesUsed > 0);
+}
+
+/** A filtered group gets no button, because other messages lie between those of its batch.
+ * @param {string} queue @param {Api.Cursor} cursor @param {string} [className] */
+export function failedBatchButton(queue, cursor, className) {
+    const { head, batchSize, filtered } = cursor;
+    return head && !filtered && action('Show the batch', () => showBatch(queue, cursor, { from: head.offset, to: head.offset + batchSize - 1 }), className);
+}
+
+/** @param {Api.Why} why @returns {Api.Cursor[]} */
+export function cursorsOf({ partitions, groups }) {
+    return partitions.map((cursor) => ({ ...cursor, filtered: groups.find(({ name }) => name === cursor.consumerGroup)?.filtered }));
+}
+
 /** @param {string} queue @param {string} consumerGroup @param {string} partition @returns {Promise<Api.Cursor[]>} */
-const diagnose = async (queue, consumerGroup, partition) => (await get(path`resources/queues/${queue}/why`, { consumerGroup, partition, limit: 100 })).partitions;
+const diagnose = async (queue, consumerGroup, partition) => cursorsOf(await get(path`resources/queues/${queue}/why`, { consumerGroup, partition, limit: 100 }));
 
 /** @param {Api.Cursor} cursor @param {string} transactionId */
 function describeMove({ consumerGroup, kind, pending, failing }, transactionId) {
@@ -64,20 +84,26 @@ function describeMove({ consumerGroup, kind, pending, failing }, transactionId) 
     return `${capitalized(groupPhrase(consumerGroup, 'the group '))} skips ${transactionId}${kind ? '' : rest}. You can replay it later.`;
 }
 
+/** @param {string} title @param {HTMLElement} block */
+const titled = (title, block) => el('div', 'excerpt', el('p', 'muted', title), block);
+
 /** @param {string} queue @param {Api.Cursor} cursor as it is now @param {string} [reason] what the user has entered already */
 function askToDeadLetter(queue, cursor, reason) {
     const { partitionId, consumerGroup, batchSize, leasedUntil, lastError } = cursor, message = culprit(cursor);
     if (!message?.transactionId) throw new Error('The message cannot be read.');
     if (leasedUntil && !isAdmin()) throw new Error('A consumer has leased this message meanwhile. Only an admin can end its lease.');
-    const { transactionId, offset } = message, ownError = lastError?.offset === offset && lastError.error;
+    const { transactionId, offset } = message, batch = failedAsBatch(cursor);
+    const ownError = !batch && lastError?.offset === offset && lastError.error;
     const isLeased = offset - (cursor.head?.offset ?? offset) < batchSize;
     ask({
         title: 'Move 1 message to the dead letters?',
         body: [
+            batch && notice('warn', `${UNKNOWN_CAUSE} This one is only the first of ${number(batchSize)}.`, failedBatchButton(queue, cursor)),
             el('p', '', describeMove(cursor, transactionId)),
+            titled('Payload', payload(message, 'data')),
             cursorEffects({ skipped: 1, redelivered: leasedUntil ? batchSize - Number(isLeased) : 0 }),
             leasedUntil && notice('warn', `This ends the lease. ${LEASE_WARNING}`),
-            ownError && codeBlock(ownError),
+            lastError && (batch || ownError) && titled(batch ? 'Error of the batch' : 'Error', codeBlock(lastError.error)),
             field('Reason', 'error', ownError
                 ? { value: reason ?? '', placeholder: "Leave empty to keep the consumer's error" }
                 : { value: reason ?? 'Moved by an operator', required: true }),
@@ -117,7 +143,7 @@ export async function deadLetterIn(queue, consumerGroup, { partition, partitionI
     askToDeadLetter(queue, cursor);
 }
 
-/** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Api.Suspects} suspects */
+/** Lists the last delivery without a lease. @param {string} queue @param {Api.Cursor} cursor @param {Pick<Api.Suspects, 'from' | 'to' | 'offsets'>} suspects */
 export async function showBatch(queue, { partition, partitionId, batchSize: size }, { from, to, offsets }) {
     const wanted = offsets?.map((offset) => ({ offset, limit: 1 })) ?? [{ offset: from }];
     /** @type {{entries: {records: Api.Fetched[]}[]}} */

@@ -72,11 +72,11 @@ function changeEach(change, scope, jobs, changed) {
                 }
             }
             if (failures.length === 0) return `${change.done} ${count(done, 'job')}.`;
-            return () => {
-                refresh();
-                show(`${change.done} ${number(done)} of ${count(jobs.length, 'job')}`,
-                    table(failures, [['Job', (row) => row.job.transactionId], ['Why it failed', (row) => row.reason]]));
-            };
+            refresh();
+            // The dialog keeps the user's input for another try.
+            if (done === 0) throw new Error([...new Set(failures.map(({ reason }) => reason))].join(' · '));
+            return () => show(`${change.done} ${number(done)} of ${count(jobs.length, 'job')}`,
+                table(failures, [['Job', (row) => row.job.transactionId], ['Why it failed', (row) => row.reason]]));
         },
     });
 }

@@ -1,18 +1,16 @@
 // Creates a queue, changes its options or those of a group, and pauses it.
 import { address } from '../core/address.js';
-import { get, path, postWithWarning } from '../core/api.js';
+import { path, postWithWarning } from '../core/api.js';
 import { count, groupPhrase } from '../core/format.js';
 import { isAdmin, mayWrite } from '../core/session.js';
 import { ask, report } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { newQueueFields, optionFields } from '../ui/option_fields.js';
+import { describeOptions } from '../ui/option_values.js';
 import { refresh } from '../ui/panel.js';
 import { field, notice } from '../ui/parts.js';
 import { configureWithConsent } from './deletions.js';
 import { loadQueue, ownOptionsOf } from './queue.js';
-
-/** @returns {Promise<Api.Option[]>} */
-const describeOptions = async () => (await get('resources/queue-options')).options;
 
 /** Only an admin changes a protected queue. @param {Api.Queue['options']} options */
 export const mayConfigure = (options) => (options.protected ? isAdmin() : mayWrite());

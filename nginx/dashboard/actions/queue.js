@@ -13,13 +13,13 @@ export const loadQueue = (queue) => get(path`resources/queues/${queue}`, { limit
 /** @param {Api.Queue} queue @param {string} group */
 export const ownOptionsOf = ({ groupOptions = {} }, group) => (Object.hasOwn(groupOptions, group) ? groupOptions[group] : undefined);
 
-export function pushMessage(toQueue = '') {
+export function pushMessage(toQueue = '', toPartition = '') {
     ask({
         title: 'Push a test message',
         body: [
             el('p', 'muted', 'Consumers receive it like any other message. A new queue or partition is created.'),
             field('Queue', 'queue', { value: toQueue, required: true }),
-            field('Partition', 'partition', { value: 'Default', required: true }),
+            field('Partition', 'partition', { value: toPartition || 'Default', required: true }),
             textField('Payload', 'payload', '{"test": true}'),
         ],
         confirm: 'Push',

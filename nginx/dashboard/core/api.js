@@ -8,11 +8,12 @@ import { chosenTenant, token } from './session.js';
 const TIMEOUT_MS = 60_000;
 
 export class ApiError extends Error {
-    /** @param {number} status 0 if there was no answer @param {string} message @param {{code?: string, detail?: string, consumerGroups?: string[]}} answer */
+    /** @param {number} status 0 if there was no answer @param {string} message @param {{error?: string, code?: string, detail?: string, consumerGroups?: string[]}} answer */
     constructor(status, message, answer = {}) {
         super(message);
         this.status = status;
         this.answer = answer;
+        this.mayPass = status === 0 || status === 429 || status >= 500;
     }
 }
 

@@ -6,6 +6,11 @@ export const NONE = '–';
 
 export const UUID_PATTERN = '[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}';
 
+const DEFAULT_TENANT = '00000000-0000-0000-0000-000000000001';
+
+/** @param {string} tenant */
+export const tenantName = (tenant) => (tenant === DEFAULT_TENANT ? 'default' : tenant);
+
 /** Without separators, so that it can be copied into a seek. @param {Figure} offset */
 export const offsetText = (offset) => (offset == null ? NONE : String(offset));
 
@@ -51,6 +56,20 @@ export function runTime(ms) {
     if (ms < 1000) return `${Math.max(ms, 0)} ms`;
     if (ms < 60_000) return `${number(ms / 1000)} s`;
     return ms < 3_600_000 ? `${duration(ms / 1000)} ${duration(ms / 1000 % 60)}` : duration(ms / 1000);
+}
+
+/** @type {Record<string, Record<string, number>>} Largest first. */
+const LARGER_UNITS = {
+    seconds: { d: 86_400, h: 3600, min: 60 },
+    milliseconds: { h: 3_600_000, min: 60_000, s: 1000 },
+};
+
+/** What follows an option's number: its unit, and the same amount in a larger one. @param {number} value @param {string} unit in the plural */
+export function unitText(value, unit) {
+    if (value === 1) return unit.replace(/ies$/, 'y').replace(/s$/, '');
+    if (unit === 'bytes' && value >= 1024) return `bytes (${bytes(value)})`;
+    const larger = Object.entries(LARGER_UNITS[unit] ?? {}).find(([, size]) => value > 0 && value % size === 0);
+    return larger ? `${unit} (${number(value / larger[1])} ${larger[0]})` : unit;
 }
 
 /** Local time as YYYY-MM-DD hh:mm:ss, which is the Swedish format. @param {string | number} time */

@@ -1,6 +1,6 @@
 // How long a panel waits between its updates.
 
-const MIN_PAUSE_MS = 5000;
+export const MIN_PAUSE_MS = 5000;
 const MAX_PAUSE_MS = 60_000;
 const PAUSE_PER_BUSY_MS = 50;
 

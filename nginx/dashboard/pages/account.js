@@ -1,9 +1,8 @@
-// Signing in and out, and choosing a tenant.
-import { UUID_PATTERN } from '../core/format.js';
+// Signing in and out.
 import { chosenTenant, token } from '../core/session.js';
-import { ask } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
 import { button, facts, field, formValues, notice } from '../ui/parts.js';
+import { switchTenant } from './tenant.js';
 
 /** @import {ApiError} from '../core/api.js' */
 
@@ -28,7 +27,8 @@ function signOnAgain() {
 
 /** @param {ApiError} refusal of the stored token, or of a request without one @param {() => void} restart */
 export function signInPage(refusal, restart) {
-    const byWebServer = refusal.answer.code === 'unauthorized' || refusal.answer.code === 'forbidden';
+    // The broker's own request for a token has the same code as nginx's 401, but not its text (queen-http.conf).
+    const byWebServer = refusal.answer.error === 'Unauthorized' || refusal.answer.code === 'forbidden';
     if (refusal.status === 403 && !token.get() && refusal.answer.detail) return noAccessPage(refusal);
     const form = el('form', 'card stack sign-in',
         el('h1', '', 'Sign in'),
@@ -37,6 +37,7 @@ export function signInPage(refusal, restart) {
         field('Token', 'token', { type: 'password', required: true, pattern: '[ -~]+' }),
         token.get() && notice('bad', `The token was refused: ${refusal.message}`, button('Forget it', signOnAgain)),
         !token.get() && byWebServer && notice('bad', `The web server refused the request: ${refusal.message}`, button('Sign on again', signOnAgain)),
+        !token.get() && !byWebServer && refusal.answer.detail && notice('warn', refusal.message),
         el('button', 'primary', 'Sign in'));
     form.onsubmit = (event) => {
         event.preventDefault();
@@ -46,23 +47,10 @@ export function signInPage(refusal, restart) {
     return form;
 }
 
-/** @param {() => void} restart */
-function switchTenant(restart) {
-    ask({
-        title: 'Switch tenant',
-        body: field('Tenant (empty for the default tenant)', 'tenant', { value: chosenTenant.get(), pattern: UUID_PATTERN, title: 'A UUID' }),
-        confirm: 'Switch',
-        async run({ tenant }) {
-            chosenTenant.set(tenant);
-            return restart;
-        },
-    });
-}
-
 /** @param {Api.Caller} caller @param {() => void} restart */
 export function accountControls(caller, restart) {
     return [
-        facts({ User: caller.subject, Role: caller.authenticated && caller.role, Tenant: caller.tenant }, 'inline'),
+        facts({ User: caller.subject, Role: caller.authenticated && caller.role }, 'inline'),
         caller.mayChooseTenant && button('Switch tenant', () => switchTenant(restart)),
         token.get() && button('Sign out', () => {
             useToken('');

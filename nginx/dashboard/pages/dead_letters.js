@@ -62,11 +62,13 @@ export function deadLettersPage(query) {
 /** @param {Record<string, string>} query */
 export function reasonPage({ queue, reason, cause, consumerGroup, partition }) {
     const filter = { queue, reason, cause, consumerGroup, partition };
+    const actions = el('div', { hidden: true }, bulkButtons(filter, ' all'));
     return [
-        heading(`Dead letters of ${queue}`, cause ?? reason, bulkButtons(filter, ' all')),
+        heading(`Dead letters of ${queue}`, cause ?? reason, actions),
         listing({
             async load(_, page, to) {
                 const { messages, total } = await get('dlq', { ...filter, ...page, to, count: true });
+                actions.hidden = total === 0;
                 return { rows: /** @type {Api.DeadLetter[]} */ (messages), total, newest: messages[0]?.failedAt };
             },
             render: (rows) => table(rows, [

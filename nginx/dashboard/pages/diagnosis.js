@@ -1,6 +1,6 @@
 // A queue's Diagnosis tab: a card for each cause that keeps partitions from moving, with the remedies.
 import { seek } from '../actions/group.js';
-import { culprit, deadLetterShown, endLease, showBatch, suspectBatch } from '../actions/head.js';
+import { culprit, cursorsOf, deadLetterShown, endLease, failedAsBatch, failedBatchButton, showBatch, suspectBatch, UNKNOWN_CAUSE } from '../actions/head.js';
 import { mayConfigure, setMaxDeliveries, setOwnMaxDeliveries } from '../actions/options.js';
 import { currentAddress } from '../core/address.js';
 import { get, path } from '../core/api.js';
@@ -40,7 +40,10 @@ function headMessage(queue, cursor) {
     const { partitionId, consumerGroup } = cursor, batch = suspectBatch(cursor), message = batch ? cursor.head : culprit(cursor);
     if (!message?.transactionId) return false;
     const first = jobOrMessageLink({ queue, partitionId, transactionId: message.transactionId, offset: message.offset, consumerGroup });
-    if (!batch) return [el('p', 'muted', cursor.failing ? 'Failing message: ' : 'Head message: ', first), payloadPreview(message, 'data')];
+    if (!batch) {
+        return [el('p', 'muted', cursor.failing ? 'Failing message: ' : 'Head message: ', first), payloadPreview(message, 'data'),
+            failedAsBatch(cursor) && el('p', '', `${UNKNOWN_CAUSE} `, failedBatchButton(queue, cursor, 'link'))];
+    }
     return [
         el('p', 'muted', `Suspect batch: ${count(cursor.batchSize, 'message')} from `, first,
             batch.otherPartitions > 0 && `, and those of ${count(batch.otherPartitions, 'other partition')}`),
@@ -74,7 +77,7 @@ function cursorReport(context, cursor) {
 }
 
 /** The same diagnosis, of one cause or of all. @param {string} text @param {string | null} cause */
-const causeLink = (text, cause) => link(text, 'queue', { ...currentAddress().query, tab: 'diagnosis', cause });
+const causeLink = (text, cause) => link(text, 'queue', { ...currentAddress().query, tab: 'diagnosis', cause, page: null });
 
 /** @param {Api.Cause} cause */
 function extent({ pending, groups }) {
@@ -108,7 +111,7 @@ export function diagnosis({ queue, cause, ...query }, latest, ordered = true) {
             if (paged) fill(nothing, 'Nothing has this cause now.');
             else fill(nothing, why.groups.length > 0 ? 'No group has pending messages here.' : 'This queue has no group.');
             return {
-                rows: why.partitions.map((cursor) => ({ context, cursor })),
+                rows: cursorsOf(why).map((cursor) => ({ context, cursor })),
                 total: paged ? why.causes.find((entry) => entry.cause === cause)?.total ?? 0 : why.partitions.length,
                 above: [queueNotices(queue, why, context.configurable), paged && el('p', 'cause-rest', causeLink('Show all causes', null))],
             };

@@ -11,6 +11,7 @@ import { groupOptionCard } from '../ui/group_options.js';
 import { holderName } from '../ui/holder.js';
 import { lagHistory } from '../ui/lag_history.js';
 import { listing } from '../ui/listing.js';
+import { describeOptions } from '../ui/option_values.js';
 import { panel } from '../ui/panel.js';
 import { badge, buttons, choice, countLink, facts, field, heading, link, notice, queueLink, readerLink, time } from '../ui/parts.js';
 import { textPreview } from '../ui/payload.js';
@@ -125,10 +126,13 @@ export function groupPage(query) {
     const route = path`consumer-groups/${consumerGroup}/queues/${queue}`;
     const pause = Object.assign(action('Pause', () => setGroupPaused(queue, consumerGroup, true)), { hidden: true });
     const history = lagHistory(`${route}/lag`, query), options = groupOptionCard();
+    /** @type {Api.Option[]} */
+    let described;
 
     /** @returns {Promise<Api.GroupProgress>} */
     async function load() {
         const [progress] = await Promise.all([get(route, { limit: 1 }), history.load()]);
+        described ??= await describeOptions();
         return progress;
     }
 
@@ -136,7 +140,7 @@ export function groupPage(query) {
     function render(progress) {
         pause.hidden = progress.paused;
         history.add(progress);
-        if (progress.reader === undefined) options.show(progress);
+        if (progress.reader === undefined) options.show(progress, described);
         return el('div', 'stack group-summary', readerNotice(progress), stateNotices(progress), tiles(progress), history.charts);
     }
 
@@ -145,7 +149,7 @@ export function groupPage(query) {
             isAdmin() && !isReaderGroup(consumerGroup) && action('Remove', () => removeGroup(queue, consumerGroup), 'danger'),
             mayWrite() && !isReaderGroup(consumerGroup) && action('Edit options', () => editGroupOptions(queue, consumerGroup)),
             mayWrite() && [pause, action('Seek all', () => seek(queue, consumerGroup))]),
-        panel(load, render, { live: true }),
+        panel(load, render, { live: true, subject: true }),
         el('div', 'group-partitions', partitionListing(query, route)),
         options.element,
     ];

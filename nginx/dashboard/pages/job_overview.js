@@ -1,7 +1,8 @@
 // The Jobs page: what fails and what runs in all job queues.
+import { updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { count, number, since } from '../core/format.js';
-import { lookBack, nextStart, unseenRows } from '../core/paging.js';
+import { lookBack, nextStart, pageNumber, pageParameter, startsUpTo, unseenRows } from '../core/paging.js';
 import { BAD_COLOR, GOOD_COLOR, timeChart } from '../ui/chart.js';
 import { show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -32,9 +33,6 @@ const TROUBLE_VIEWS = {
 
 /** An error's row also names its latest job, which changes. @param {Row} row */
 const keyOf = ({ queue, consumerGroup, cause, partition, offset }) => [queue, consumerGroup, cause ?? [partition, offset]];
-
-/** @returns {Record<List, Start[]>} Where each list's page and the earlier ones start, last first. */
-const firstPages = () => ({ errors: [{ offset: 0 }], queues: [{ offset: 0 }], running: [{ offset: 0 }] });
 
 /** @param {string} text */
 const note = (text) => el('p', 'muted footnote', text);
@@ -94,12 +92,19 @@ function queueCard({ queues }, pager) {
 export function jobOverviewPage(query) {
     const chart = timeChart(['Completed', 'Failed'], [GOOD_COLOR, BAD_COLOR]);
     const history = card('Jobs per minute', chart.element, note('A job has failed here once it is dead or dropped. The chart is up to two minutes behind.'));
-    let starts = firstPages();
+    /** Where each list's page and the earlier ones start, last first. */
+    const starts = Object.fromEntries(LISTS.map((list) => [list, startsUpTo(pageNumber(query[`${list}Page`]), PAGE_ROWS)]));
     const filter = field('Queue', 'queue', { type: 'search', value: query.queue ?? '', placeholder: 'Part of a name' });
     const form = filterForm(filter, () => {
-        starts = firstPages();
+        for (const list of LISTS) settleOn(list);
         refresh();
     });
+
+    /** @param {List} list @param {Start[]} [target] */
+    function settleOn(list, target = [{ offset: 0 }]) {
+        starts[list] = target;
+        if (form.isConnected) updateAddress({ [`${list}Page`]: pageParameter(target) });
+    }
 
     /** @returns {Promise<Api.JobOverview>} */
     async function load() {
@@ -109,7 +114,7 @@ export function jobOverviewPage(query) {
         const overview = await get('resources/jobs', { search: formValues(form).queue, sort: 'trouble', limit, ...offsets });
         // A list starts again if it has become too short for its page.
         const shrunk = pages.filter(({ list, start }) => start.offset > 0 && overview[`${list}Total`] <= start.offset);
-        for (const { list } of shrunk) starts[list] = firstPages()[list];
+        for (const { list } of shrunk) settleOn(list);
         if (shrunk.length > 0) return load();
         for (const { list, start } of pages) overview[list] = unseenRows(start, overview[list], keyOf).slice(0, PAGE_ROWS);
         return overview;
@@ -121,7 +126,7 @@ export function jobOverviewPage(query) {
         const total = overview[`${list}Total`];
         /** @param {Start[]} target */
         function turnTo(target) {
-            starts[list] = target;
+            settleOn(list, target);
             refresh();
         }
         return pageFooter({ offset: shown[0].offset, end: next.offset, total, more: next.offset < total },

@@ -12,6 +12,7 @@ import { el, fill } from '../ui/dom.js';
 import { groupOptionTable } from '../ui/group_options.js';
 import { holderName } from '../ui/holder.js';
 import { listing, searchAndSort } from '../ui/listing.js';
+import { describeOptions, optionValue } from '../ui/option_values.js';
 import { panel } from '../ui/panel.js';
 import { buttons, deadLetterLink, facts, groupLink, heading, link, navLink, readerLink, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
@@ -70,10 +71,10 @@ function leaseListing({ queue }) {
 
 /** @param {Record<string, string>} query */
 function optionList({ queue }) {
-    return el('div', 'card options', panel(() => loadQueue(queue), ({ options, groupOptions }) => [
+    return el('div', 'card options', panel(() => Promise.all([loadQueue(queue), describeOptions()]), ([{ options, groupOptions }, described]) => [
         mayConfigure(options) && buttons(action('Edit options', () => editOptions(queue)), action('Edit limits', () => editLimits(queue))),
-        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, el('code', '', JSON.stringify(value, null, 1))]))),
-        groupOptions && groupOptionTable(queue, groupOptions),
+        facts(Object.fromEntries(Object.entries(options).map(([name, value]) => [name, optionValue(described, name, value)]))),
+        groupOptions && groupOptionTable(queue, groupOptions, described),
     ]));
 }
 
@@ -95,10 +96,14 @@ export function queuePage(query) {
     const { queue } = query;
     if (!queue) return heading('Queue', 'The dashboard cannot show a queue without a name.');
     const pause = Object.assign(action('Pause', () => setQueuePaused(queue, true)), { hidden: true });
-    const { element, latest } = queueSummary(queue, pause), content = el('div', 'stack');
+    const { element, latest } = queueSummary(queue, pause, ({ options }) => showTabs(isJobQueue(options))), content = el('div', 'stack');
+    /** @type {boolean | undefined} */
+    let shownForJobs;
 
     /** An address can still open a hidden tab. @param {boolean} jobs */
     function showTabs(jobs) {
+        if (jobs === shownForJobs) return;
+        shownForJobs = jobs;
         const tabs = tabsOf(jobs), [jobsTab, diagnosisTab] = tabs;
         const wanted = query.tab ?? (!jobs && query.state === 'running' && 'leases'); // a count does not know its queue's kind
         const current = tabs.find(({ tab }) => tab === wanted) ?? (jobs && !query.partition ? jobsTab : diagnosisTab);
@@ -108,7 +113,6 @@ export function queuePage(query) {
         jobs && current !== diagnosisTab && queueAlarms(queue, current.tab), current.render(query, latest));
     }
 
-    latest().then(({ options }) => isJobQueue(options), () => false).then(showTabs); // the summary reports a failure
     return [
         heading(queue, LINKS.flatMap(([text, page]) => [' · ', link(text, page, { queue })]).slice(1),
             isAdmin() && [action('Clear', () => clearQueue(queue), 'danger'), action('Delete', () => deleteQueue(queue), 'danger')],

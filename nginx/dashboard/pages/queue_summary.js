@@ -1,7 +1,7 @@
 // The top of a queue's page: its figures, the history of its backlog, its pause, its limits, and its sources and readers.
 import { editLimits, leaseEachJob, mayConfigure, setQueuePaused, spreadsJobs } from '../actions/options.js';
 import { loadQueue } from '../actions/queue.js';
-import { get, path } from '../core/api.js';
+import { ApiError, get, path } from '../core/api.js';
 import { flowMeter, SECOND_LOOK_MS } from '../core/flow.js';
 import { bytes, leasesText, limitTexts, NONE, number } from '../core/format.js';
 import { leasesEachJob } from '../core/jobs.js';
@@ -44,14 +44,15 @@ function tiles(queue, { totals, retainedBytes, options }, activity, running, flo
     }, 'tiles');
 }
 
-/** The list of timers links to queues that do not exist yet. @param {import('../core/api.js').ApiError} error @returns {never} */
+/** The list of timers links to queues that do not exist yet. @param {ApiError} error @returns {never} */
 function explainAbsence(error) {
-    throw error.status === 404 ? new Error('Queue not found. Its first message creates it, also one from a timer.') : error;
+    throw error.status === 404 ? new ApiError(404, 'Queue not found. Its first message creates it, also one from a timer.') : error;
 }
 
 /** latest() gives the last look at the queue, which saves the tabs a request.
- * @param {string} queue @param {HTMLElement} pause a button to show while the user can pause the queue */
-export function queueSummary(queue, pause) {
+ * @param {string} queue @param {HTMLElement} pause a button to show while the user can pause the queue
+ * @param {(found: Api.Queue) => void} onLoad */
+export function queueSummary(queue, pause, onLoad) {
     const backlog = backlogChart(), history = card('Backlog', backlog.element);
     /** @type {Promise<Api.Queue>} */
     let latest;
@@ -62,6 +63,7 @@ export function queueSummary(queue, pause) {
     async function load() {
         latest = loadQueue(queue).catch(explainAbsence);
         const found = await latest;
+        onLoad(found);
         return Promise.all([found, get('resources/activity', { queue, minutes }),
             found.totals.processing > 0 && get(path`resources/queues/${queue}/leases`, { limit: 1 })]);
     }
@@ -75,5 +77,5 @@ export function queueSummary(queue, pause) {
             restrictions(queue, found.options), routeCards(queue, found));
     }
 
-    return { element: panel(load, render, { live: true, firstPauseMs: SECOND_LOOK_MS }), latest: () => latest };
+    return { element: panel(load, render, { live: true, firstPauseMs: SECOND_LOOK_MS, subject: true }), latest: () => latest };
 }

@@ -1,8 +1,9 @@
 // Finds messages. The broker searches in bounded steps, and this page asks for one after the other.
 import { updateAddress } from '../core/address.js';
-import { get } from '../core/api.js';
+import { ApiError, get } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number, offsetText } from '../core/format.js';
 import { jobOffset, placeOf } from '../core/jobs.js';
+import { MIN_PAUSE_MS } from '../core/pace.js';
 import { el, fill } from '../ui/dom.js';
 import { jobLink, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, queueFilter } from '../ui/listing.js';
@@ -84,7 +85,7 @@ function addHit(hits, hit) {
     else hits[earlier] = hit;
 }
 
-/** Starts a search. A step that fails or is stopped is repeated when the user continues.
+/** Starts a search. A step that is stopped or refused is repeated when the user continues, and one that meets an outage by itself.
  * @param {import('../core/address.js').Query} criteria */
 function startSearch(criteria) {
     const bar = el('progress', { ariaLabel: 'Progress', value: 0 }), summary = el('p', '');
@@ -97,6 +98,7 @@ function startSearch(criteria) {
     let last;
     /** @type {AbortController | null} */
     let running = null;
+    let retry = 0;
 
     function showProgress() {
         const done = last?.next === null, { scanned = 0, total = 0, counting = false } = last?.progress ?? {};
@@ -111,6 +113,7 @@ function startSearch(criteria) {
     }
 
     function stop() {
+        clearTimeout(retry);
         running?.abort();
         running = null;
         showProgress();
@@ -118,6 +121,7 @@ function startSearch(criteria) {
 
     async function run() {
         const { signal } = running = new AbortController(), enough = hits.length + HITS_PER_RUN;
+        clearTimeout(retry);
         fill(problem);
         try {
             while (last?.next !== null && hits.length < enough) {
@@ -131,6 +135,9 @@ function startSearch(criteria) {
         } catch (error) {
             if (signal.aborted) return;
             fill(problem, notice('bad', errorText(error)));
+            stop();
+            if (error instanceof ApiError && error.mayPass) retry = setTimeout(() => element.isConnected && run(), MIN_PAUSE_MS);
+            return;
         }
         stop();
     }

@@ -22,6 +22,7 @@ function maintenanceButton(kind, on) {
         body: on ? 'Normal service resumes on every host.' : MAINTENANCE[kind].effect,
         confirm: verb,
         danger: !on,
+        spansTenants: true,
         async run() {
             await post(MAINTENANCE[kind].route, { enabled: !on });
             return `Turned ${kind} maintenance ${on ? 'off' : 'on'}.`;

@@ -1,10 +1,12 @@
 // The scheduled messages of all queues, or of one.
 import { get, path, remove } from '../core/api.js';
+import { grantsFor, isGranted, manages } from '../core/grants.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
+import { fill } from '../ui/dom.js';
 import { errorPreview, jobOrMessageLink } from '../ui/job_parts.js';
 import { exactFilter, listing, queueFilter } from '../ui/listing.js';
-import { buttons, choice, heading, queueLink, time } from '../ui/parts.js';
+import { buttons, choice, empty, heading, queueLink, time } from '../ui/parts.js';
 import { codeBlock } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 
@@ -46,13 +48,36 @@ function cancel(timer) {
     });
 }
 
+/** A grant reads the timers of one queue, and lists them only if it covers all keys.
+ * @param {Record<string, string>} filters @param {number} limit @param {string} [after]
+ * @returns {Promise<{rows: Api.Timer[], nextAfter: string | null} | string>} a text says what the user must enter */
+async function grantedTimers({ queue, key, retries }, limit, after) {
+    if (!queue || !isGranted('timers', 'read', { timers: queue })) return 'Enter a queue whose timers your grants cover.';
+    if (!isGranted('timers', 'read', { timers: queue, key })) return 'Enter a key that your grants cover.';
+    if (!key) return get(path`timers/${queue}`, { retries: Boolean(retries), limit, after });
+    const timer = await get(path`timers/${queue}/${key}`);
+    return { rows: timer.found ? [timer] : [], nextAfter: null };
+}
+
+/** @param {Api.Timer} timer */
+const mayCancel = ({ queue, timerKey, partition }) => mayWrite() && isGranted('timers', 'write', { timers: queue, key: timerKey, partition });
+
 /** @param {Record<string, string>} query */
 export function timersPage(query) {
+    const nothing = empty('');
+    if (!manages()) query = { queue: grantsFor('timers', 'read')[0].timers?.replace(/\*$/, '') ?? '', ...query };
     return [
         heading('Timers', 'Messages that are scheduled for later delivery.'),
         listing({
             filters: [queueFilter(query), exactFilter('Key', 'key', query), choice('Retries', 'retries', { '': 'Left out', true: 'Listed' }, query.retries)],
             async load({ queue, key, retries }, { limit }, after) {
+                fill(nothing, 'No timers found.');
+                if (!manages(queue || undefined)) {
+                    const page = await grantedTimers({ queue, key, retries }, limit, after);
+                    if (typeof page !== 'string') return page;
+                    fill(nothing, page);
+                    return { rows: [] };
+                }
                 /** @type {{timers: Api.Timer[], more: boolean}} */
                 const { timers, more } = await get('resources/timers', { queue, timerKey: key, retries: Boolean(retries || key), limit, ...JSON.parse(after ?? '{}') });
                 const last = timers.at(-1);
@@ -60,13 +85,13 @@ export function timersPage(query) {
             },
             render: (rows) => table(rows, [
                 ['Key', timerCell],
-                ['Queue', (row) => queueLink(row.queue)],
+                ['Queue', (row) => (manages(row.queue) ? queueLink(row.queue) : row.queue)],
                 ['Partition', (row) => row.partition],
                 ['Due', (row) => time(row.deliverAt)],
                 ['Last error', errorPreview],
-                ['', (row) => buttons(action('Payload', () => showPayload(row)), mayWrite() && action('Cancel', () => cancel(row), 'danger')), 'actions'],
+                ['', (row) => buttons(action('Payload', () => showPayload(row)), mayCancel(row) && action('Cancel', () => cancel(row), 'danger')), 'actions'],
             ]),
-            nothing: 'No timers found.',
+            nothing,
         }),
     ];
 }

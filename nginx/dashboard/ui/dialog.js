@@ -1,5 +1,6 @@
 // Dialogs that ask before a change, and the note that reports its result.
-import { errorText } from '../core/format.js';
+import { errorText, tenantName } from '../core/format.js';
+import { session } from '../core/session.js';
 import { byId, el, fill } from './dom.js';
 import { rememberFocus } from './focus.js';
 import { refresh } from './panel.js';
@@ -63,13 +64,15 @@ export function report(result, warning) {
  * @param {string} options.confirm
  * @param {string} [options.dismiss]
  * @param {boolean} [options.danger]
+ * @param {boolean} [options.spansTenants] any other dialog names the tenant that it changes
  * @param {(values: Record<string, string>, progress: (text: string) => boolean) => Promise<string | (() => void)>} options.run
  *     returns the result's text, or a next step; progress() returns false once the dialog is closed */
-export function ask({ title, body, confirm, dismiss = 'Cancel', danger, run }) {
+export function ask({ title, body, confirm, dismiss = 'Cancel', danger, spansTenants, run }) {
     const status = el('div', { ariaLive: 'polite' });
     const submit = el('button', danger ? 'primary danger' : 'primary', confirm);
     const form = el('form', 'stack', body, el('footer', 'stack', status, buttons(button(dismiss, () => dialog.close()), submit)));
-    const dialog = open(title, form);
+    const tenant = !spansTenants && session.caller?.tenant;
+    const dialog = open(title, tenant && el('p', 'tenant muted', 'Tenant: ', el('strong', '', tenantName(tenant))), form);
 
     /** @param {string} text */
     function progress(text) {

@@ -1,8 +1,9 @@
-// A list that the broker filters and pages. The browser holds one page at a time.
-import { updateAddress } from '../core/address.js';
+// A list that the broker filters and pages. The browser holds one page at a time, whose number is in the address.
+import { currentAddress, updateAddress } from '../core/address.js';
 import { get } from '../core/api.js';
 import { DEFAULT_GROUP, groupName, isReaderGroup, number } from '../core/format.js';
-import { lookBack, nextStart, unseenRows } from '../core/paging.js';
+import { manages } from '../core/grants.js';
+import { lookBack, nextStart, pageNumber, pageParameter, startsUpTo, unseenRows } from '../core/paging.js';
 import { el, fill } from './dom.js';
 import { panel, refresh } from './panel.js';
 import { buttons, choice, empty, field, formValues } from './parts.js';
@@ -53,15 +54,42 @@ export function listing({ filters, load, render, nothing, keyOf, limit = 25, liv
     const form = filterForm(filters, () => turnTo([{ offset: 0 }]));
     /** @type {(import('../core/paging.js').Start & {after?: string})[]} Where this page and the earlier ones start, last first. */
     let starts = [{ offset: 0 }];
+    /** The page that the address has named, until the list has reached it or its own end. */
+    let wanted = pageNumber(currentAddress().query.page);
+
+    /** @param {typeof starts} target */
+    function settleOn(target) {
+        starts = target;
+        wanted = 1;
+        if (element.isConnected) updateAddress({ page: pageParameter(starts) });
+    }
 
     /** @param {typeof starts} target */
     function turnTo(target) {
-        starts = target;
+        settleOn(target);
         refresh(element);
+    }
+
+    /** A list that is paged by key is read page by page. In any other, the first page tells enough. */
+    async function findWanted() {
+        /** @type {typeof starts} */
+        let found = [{ offset: 0 }];
+        while (found.length < wanted) {
+            const { offset, after } = found[0];
+            const { rows, total = Infinity, nextAfter, newest } = await load(formValues(form), { limit, offset }, after);
+            if (nextAfter === null || (rows.length === 0 && !nextAfter)) break;
+            if (nextAfter === undefined) {
+                found = startsUpTo(Math.min(wanted, Math.ceil(total / limit) || 1), limit).map((start) => ({ ...start, after: start.offset > 0 ? newest : undefined }));
+                break;
+            }
+            found = [{ offset: offset + rows.length, after: nextAfter }, ...found];
+        }
+        if (wanted > 1) settleOn(found); // unless the user has changed a filter meanwhile
     }
 
     /** @returns {Promise<Page<Row>>} */
     async function loadPage() {
+        if (wanted > 1) await findWanted();
         const start = starts[0], { offset, after } = start, back = lookBack(start);
         const page = await load(formValues(form), { limit: limit + back, offset: offset - back }, after);
         if (!keyOf || back === 0) return page;
@@ -126,6 +154,7 @@ export function queueFilter(query) {
         fill(suggestions, queues.map(({ name }) => el('option', { value: name })));
     }
 
+    if (!manages()) return [label];
     input.setAttribute('list', suggestions.id);
     input.onfocus = input.oninput = () => {
         clearTimeout(typing);

@@ -1,4 +1,5 @@
 // A part of a page that loads its own data and shows the loading and error states.
+import { ApiError } from '../core/api.js';
 import { errorText } from '../core/format.js';
 import { pacer } from '../core/pace.js';
 import { el, fill } from './dom.js';
@@ -22,9 +23,10 @@ function shouldWait(element) {
         || (selection?.isCollapsed === false && element.contains(selection.anchorNode));
 }
 
-/** A live panel polls until it leaves the document. When a poll fails, the last data stays, dimmed.
+/** A live panel polls until it leaves the document, and any other until it has its data. When a load fails, the last data stays, dimmed, unless it no longer exists.
+ * While the panel of a page's `subject` does not find it, the style sheet hides the page's buttons and its other parts.
  * @template T @param {() => Promise<T>} load @param {(data: T) => Content} render */
-export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
+export function panel(load, render, { live = false, firstPauseMs = 0, subject = false } = {}) {
     const problem = el('div', '');
     const body = el('div', { tabIndex: -1 });
     const element = el('div', 'panel', problem, body);
@@ -44,6 +46,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
             body.inert = false;
             fill(body, render(data));
             fill(problem);
+            element.classList.remove('gone');
             restoreFocus?.();
             restoreFocus = undefined;
         } catch (error) {
@@ -51,10 +54,14 @@ export function panel(load, render, { live = false, firstPauseMs = 0 } = {}) {
             restoreFocus = rememberFocus(body) ?? restoreFocus;
             fill(problem, notice('bad', errorText(error), button('Try again', () => refresh())));
             body.inert = true;
+            if (error instanceof ApiError && error.status === 404) {
+                fill(body);
+                element.classList.toggle('gone', subject);
+            }
         }
         element.ariaBusy = 'false';
         const pauseMs = pauseAfter(performance.now() - started);
-        if (live) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
+        if (live || body.inert) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
     }
 
     function poll() {
