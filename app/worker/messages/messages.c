@@ -290,14 +290,14 @@ static bool list_read_to_offset(struct request *r, struct slice query, struct me
 static void list_check_status(struct slice *status)
 {
     static const char *const statuses[] = {"",          "pending",   "processing", "retrying",
-                                           "completed", "cancelled", "dead_letter"};
+                                           "completed", "cancelled", "skipped",    "dead_letter"};
     if (slice_is(*status, "failed")) /* the word of Queen MQ's command line */
         *status = SLICE_LITERAL("dead_letter");
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++)
         if (slice_is(*status, statuses[i]))
             return;
     input_refuse("status \"%.*s\" is unknown; send pending, processing, retrying, completed, "
-                 "cancelled or dead_letter",
+                 "cancelled, skipped or dead_letter",
                  INPUT_QUOTE(*status));
 }
 

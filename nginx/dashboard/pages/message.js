@@ -8,18 +8,13 @@ import { payload } from '../ui/payload.js';
 import { table } from '../ui/table.js';
 import { TRACE_COLUMNS } from './traces.js';
 
-/** The API calls every message completed that the cursors have passed. @param {Api.Message} message */
-function status({ status: given, consumerGroups = [] }) {
-    return consumerGroups.length > 0 && consumerGroups.every(({ state }) => state === 'skipped') && given === 'completed' ? 'skipped' : given;
-}
-
 /** @param {Api.Message} message */
 function details(message) {
     const { queue, partition, consumerGroups = [], lastErrors = [] } = message;
     return el('div', 'stack',
         el('div', 'columns',
             card('Details', facts({
-                'Status': badge(status(message)),
+                'Status': badge(message.status),
                 'Error': message.errorMessage,
                 'Attempts': message.attempts !== undefined && number(message.attempts),
                 'Next retry': message.nextRetryAt && time(message.nextRetryAt),

@@ -9,7 +9,7 @@ import { table } from '../ui/table.js';
 
 const STATUSES = {
     '': 'Any', pending: 'Pending', processing: 'Processing', retrying: 'Retrying', completed: 'Completed',
-    cancelled: 'Cancelled', dead_letter: 'Dead letter',
+    cancelled: 'Cancelled', skipped: 'Skipped', dead_letter: 'Dead letter',
 };
 
 /** @param {Record<string, string>} query */

@@ -55,10 +55,11 @@ begin
     select h.created_at < queen.group_start_time_v1(p_group_id)
     into v_too_early
     from queen.log_head_v1(p_job.partition_id, p_job."offset") as h;
-    return case
-        when queen.search_group_state_v1(
-                p_job."offset", p_committed, p_cursor, now(), false, v_too_early) = 'completed'
-            then false
-    end;
+    return (
+        select false
+        from queen.message_state_v1(
+            p_job."offset", p_cursor, p_committed, null, now(), p_is_early => v_too_early) as own
+        where own.state = 'completed'
+    );
 end
 $$;

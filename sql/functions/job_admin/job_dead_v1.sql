@@ -2,7 +2,7 @@
 --
 -- Returns:    letters, and the unreadable among them
 --             stored  their messages that would otherwise count as completed
---             marked  those that would count as cancelled (job_is_filed_v1)
+--             marked  those that would count as cancelled
 -- Algorithm:  as in dlq_matching_v1, the order selects the index.
 -- Tables:     log_dlq, log_jobs, those of job_position_v1 (read)
 -- Locks:      none
@@ -34,11 +34,12 @@ begin
     ) as l
     cross join lateral queen.job_position_v1(p_group, l.partition_id, p_now) as p
     cross join lateral (
-        select count(*) filter (where j.due_at is null and u.off <= p.committed) as stored,
-               count(*) filter (where queen.job_is_filed_v1(j, p_group.consumer_group)) as marked
+        select count(*) filter (where j.due_at is null) as stored, count(j.due_at) as marked
         from (select distinct o from unnest(l.offsets) as o) as u (off)
         left join lateral queen.job_row_v1(p_group.id, l.partition_id, u.off) as j on true
-        where u.off >= p.first
+        cross join lateral queen.message_state_v1(
+            u.off, p.cursor, p.committed, j, p_now, p_has_letter => true) as own
+        where u.off >= p.first and own.state = 'dead'
     ) as s;
 end
 $$;

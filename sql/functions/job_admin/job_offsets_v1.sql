@@ -48,12 +48,16 @@ declare
         when 'scheduled' then greatest(v_position.leased, c_due) + 1
     end;
     v_high bigint := case p_state
-        when 'completed' then v_position.committed
+        when 'completed'
+            then greatest(v_position.committed, upper((v_position.cursor).set_aside) - 1)
         when 'running' then v_position.leased
         when 'retrying' then c_pausing
         when 'ready' then c_due
         else v_position.last
     end;
+    -- The messages without a row that the group has finished with
+    c_passed constant int8multirange := queen.offsets_between_v1(0, v_position.committed)
+        + coalesce((v_position.cursor).set_aside, '{}');
     v_width bigint := p_limit;
     v_from bigint;
     v_upto bigint;
@@ -72,7 +76,9 @@ begin
         v_upto := least(v_high, v_from + v_width - 1);
         v_found := v_found
             || array(
-                select generate_series(v_from, v_upto)
+                select job_offset
+                from generate_series(v_from, v_upto) as job_offset
+                where (job_offset <@ c_passed) = c_back
                 except
                 select job."offset"
                 from queen.log_jobs job

@@ -9,7 +9,5 @@ create or replace function queen.job_pausing_v1(
 returns bigint
 language sql stable
 as $$
-    select p_committed + 1
-    from queen.claim_hold_v1(p_cursor, p_now) as hold
-    where hold.paused_until is not null and queen.cursor_paused_for_v1(p_cursor) > p_committed;
+    select pausing from queen.cursor_state_v1(p_cursor, p_committed, p_now);
 $$;

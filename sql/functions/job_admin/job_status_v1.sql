@@ -36,6 +36,8 @@ declare
     v_cursor queen.log_consumers;
     v_job queen.log_jobs;
     v_record queen.job_attempts;
+    v_is_early boolean;
+    v_is_delayed boolean;
 begin
     can_cancel := false;
 
@@ -81,8 +83,9 @@ begin
     into v_job
     from queen.job_row_v1(p_group.id, p_id, p_number) as job
     where job."offset" >= v_position.first or job.blob is not null;
-    if queen.job_is_filed_v1(v_job, p_group.consumer_group)
-        or (v_job.due_at is null and p_number <= v_position.committed)
+    if v_job.due_at = 'infinity'
+        or (v_job.due_at is null
+            and (p_number <= v_position.committed or v_cursor.set_aside @> p_number))
     then
         letter_id := (
             select letter.id
@@ -90,18 +93,32 @@ begin
             order by letter.failed_at desc
             limit 1
         );
+        select head.created_at < queen.group_start_time_v1(p_group.id)
+        into v_is_early
+        from queen.log_head_v1(p_id, p_number) as head;
+    elsif v_job.due_at is null then
+        v_is_delayed := p_number > queen.job_due_upto_v1(p_group.queue_id, p_id, p_now);
     end if;
 
-    -- 3. Take the state from the first of these that applies.
-    if letter_id is not null then
-        -- 3a. The dead letter.
-        select of_letter.state, of_letter.attempts, of_letter.last_error, of_letter.failed_at
-        into state, attempts, last_error, failed_at
+    -- 3. Ask for the state.
+    select word.of_jobs, case when own.state = 'skipped' then own.state end,
+           case when own.state = 'dead' then letter_id end
+    into state, reason, letter_id
+    from queen.message_state_v1(
+             p_number, v_cursor, v_position.committed, v_job, p_now,
+             p_has_letter => letter_id is not null, p_is_early => v_is_early,
+             p_is_delayed => v_is_delayed) as own,
+         queen.state_words_v1(own.state) as word;
+
+    -- 4. Take the details from the first of these that applies.
+    if state = 'dead' then
+        -- 4a. The dead letter.
+        select of_letter.attempts, of_letter.last_error, of_letter.failed_at
+        into attempts, last_error, failed_at
         from queen.job_status_v1(
             p_group, 'letter', letter_id, p_number => null, p_now => p_now) as of_letter;
     elsif v_job.due_at is not null then
-        -- 3b. The row.
-        state := queen.job_state_v1(v_job, p_now);
+        -- 4b. The row.
         attempts := v_job.attempts;
         last_error := v_job.last_error;
         if state = 'cancelled' then
@@ -113,14 +130,10 @@ begin
         elsif state <> 'completed' then
             select v_job.due_at, v_job.ended_at into run_at, failed_at;
         end if;
-    elsif p_number > v_position.committed then
-        -- 3c. The cursor, for a message ahead of it.
-        state := case
-            when p_number <= v_position.leased then 'running'
-            when p_number = queen.job_pausing_v1(v_cursor, v_position.committed, p_now)
-                then 'retrying'
-            when p_number <= v_position.last then 'ready'
-        end;
+    elsif p_number > v_position.last then
+        state := null;
+    elsif state <> 'completed' then
+        -- 4c. The cursor, for a message ahead of it.
         attempts :=
             case
                 when p_number <= v_cursor.batch_end or p_number = v_cursor.attempt_offset
@@ -132,10 +145,9 @@ begin
             into started_at, lease_expires_at;
         elsif state = 'retrying' then
             run_at := v_cursor.released_at;
-        end if;
-        if state = 'ready' and p_number > queen.job_due_upto_v1(p_group.queue_id, p_id, p_now) then
-            select 'scheduled', head.created_at + make_interval(secs => queue.delayed_processing)
-            into state, run_at
+        elsif state = 'scheduled' then
+            select head.created_at + make_interval(secs => queue.delayed_processing)
+            into run_at
             from queen.queues queue
             left join queen.log_head_v1(p_id, p_number) as head on true
             where queue.id = p_group.queue_id;
@@ -143,20 +155,9 @@ begin
         if (v_cursor.last_error)."offset" = p_number then
             select (v_cursor.last_error).error, (v_cursor.last_error).at into last_error, failed_at;
         end if;
-    elsif p_number >= v_position.first then
-        -- 3d. A stored message behind the cursor is completed. The reason tells if it was skipped.
-        state := 'completed';
-        reason := nullif(
-            queen.search_group_state_v1(
-                p_number, v_position.committed, v_cursor, p_now,
-                p_removed => false,
-                p_too_early => (
-                    select head.created_at < queen.group_start_time_v1(p_group.id)
-                    from queen.log_head_v1(p_id, p_number) as head
-                )),
-            'completed');
-    else
-        -- 3e. The history, once the message is gone.
+    elsif p_number < v_position.first then
+        -- 4d. Once the message is gone, only the history knows its state.
+        select null, null into state, reason;
         select last_entry.*
         into v_record
         from queen.queues queue,
@@ -171,7 +172,7 @@ begin
         end if;
     end if;
 
-    -- 4. Decide whether a cancel would apply to the job.
+    -- 5. Decide whether a cancel would apply to the job.
     can_cancel :=
         state = 'retrying'
         or (state = 'ready' and v_job.due_at is not null)

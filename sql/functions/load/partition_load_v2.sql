@@ -121,8 +121,10 @@ as $$
                array_agg((consumer.cursor).jobs_floor) as floors,
                count(
                    (
-                       select hold.paused_until
-                       from queen.claim_hold_v1(consumer.cursor, statement_timestamp()) as hold
+                       select own.pausing
+                       from queen.cursor_state_v1(
+                           consumer.cursor, greatest(consumer.committed, retained.log_start - 1),
+                           statement_timestamp()) as own
                    )) as pausing,
                count((consumer.cursor).jobs_floor) > 0 as has_rows,
                count((consumer.cursor).set_aside) > 0 as has_set_aside

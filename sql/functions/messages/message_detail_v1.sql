@@ -6,7 +6,7 @@
 --             p_txn     its transaction id, if a dead letter may stand for a message that the log does not have
 -- Returns:    no row when the partition does not exist. offset is NULL when the hash is not known;
 --             scan_below is where segments without known hashes end. config and consumer_groups: JSON.
---             last_errors: JSON, of the groups that are retrying it; NULL = none. facts: of message_rows_v1, or ''
+--             last_errors: JSON, of the groups that are retrying it; NULL = none. facts: of job_facts_json_v1, or ''
 --             is_letter: blob is only the payload, or NULL, and letter_message_id has the message's id
 -- Algorithm:  a replay with onlyFailedGroup has its original's offset and an id of its own, so the hash chooses between them.
 -- Tables:     log_partitions, queues, log_txns, log_segments, log_consumers, log_dlq, log_jobs (read)
@@ -21,12 +21,12 @@ set enable_seqscan = off set enable_bitmapscan = off
 as $$
     select queen.partition_label_v1(p.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, p.txns_start,
            s.off, s.base_offset, s.created_at, s.blob,
-           case when s.off is not null then r.status end, r.consumed_by, r.total_groups, r.lease_expires_at, r.queue_mode_id is not null,
-           coalesce(d.error, r.last_error), coalesce(d.retry_count, r.failures, (
+           case when s.off is not null then r.status end, r.consumed_by, r.total_groups, r.lease_expires_at, r.has_queue_mode,
+           coalesce(d.error, (r.job).last_error), coalesce(d.retry_count, (r.job).failures, (
                select max(h.failures) from unnest(r.group_ids) as x (id), lateral (select * from queen.job_attempts_v1(x.id, p.id, s.off) limit 1) as h), 0),
            json_build_object('leaseTime', q.lease_time, 'retryLimit', q.retry_limit, 'retryDelay', q.retry_delay,
                              'ttl', q.ttl, 'priority', q.priority)::text,
-           coalesce(u.groups, '[]'), u.errors, coalesce(r.facts::text, ''), s.is_letter, s.message_id
+           coalesce(u.groups, '[]'), u.errors, coalesce(queen.job_facts_json_v1(r.job)::text, ''), s.is_letter, s.message_id
     from queen.log_partition_v1(queen.job_partition_v1(p_partition_id)) as p
     join queen.queues q on q.id = p.queue_id
     cross join lateral (
@@ -53,35 +53,33 @@ as $$
         union all
         select a.off, l.base_offset, l.created_at, l.blob, false, null from queen.log_segments_at_v1(array[p.id], array[a.off]) as l
         limit 1) as s on true
-    cross join lateral queen.message_standing_v1(p.id, s.off) as r
+    cross join lateral queen.messages_standing_v1(p.id, array[s.off]) as r
+    cross join lateral (
+        select array_agg(e.consumer_group) filter (where e.rewound_for is null) as dead_in
+        from queen.log_dlq e where e.partition_id = p.id and e."offset" = s.off) as l
     cross join lateral (
         select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
-                   'name', c.consumer_group, 'group', c.consumer_group, 'consumed', t.state = 'completed',
-                   'leaseExpiresAt', queen.time_text_v1(case when t.state = 'running' then j.due_at
-                       when queen.lease_is_live_v1(c.cursor, clock_timestamp()) then (c.cursor).lease_expires_at end)::json),
-                   case when t.state not in ('completed', 'pending', 'processing') then json_build_object('state', t.state) end), queen.job_facts_json_v1(j)),
-                   queen.group_reader_json_v1(q.id, c.consumer_group)), queen.group_own_json_v1(served.serving, c.consumer_group))
-                   order by c.consumer_group)::text as groups,
-               (json_agg(jsonb_build_object('consumerGroup', c.consumer_group) || queen.nack_error_json_v1(t.error)
-                         || jsonb_build_object('offset', s.off) order by c.consumer_group)
+                   'name', g.name, 'group', g.name, 'consumed', c.state = 'completed',
+                   'leaseExpiresAt', queen.time_text_v1(case when c.state = 'running' and (c.job).due_at is not null then (c.job).due_at
+                       when queen.lease_is_live_v1(c.cursor, statement_timestamp()) then (c.cursor).lease_expires_at end)::json),
+                   case when c.state = 'running' or (c.state = 'ready' and (c.job).due_at is not null) then json_build_object('state', w.of_jobs)
+                        when w.of_messages not in ('completed', 'pending') then json_build_object('state', w.of_messages) end),
+                   queen.job_facts_json_v1(c.job)),
+                   queen.group_reader_json_v1(q.id, g.name)), queen.group_own_json_v1(served.serving, g.name))
+                   order by g.name)::text as groups,
+               (json_agg(jsonb_build_object('consumerGroup', g.name) || queen.nack_error_json_v1(t.error)
+                         || jsonb_build_object('offset', s.off) order by g.name)
                    filter (where (t.error)."offset" = c."offset"))::text as errors
-        from queen.message_cursors_v1(p, s.off) as c
-        cross join queen.served_groups_v1(q, c.consumer_group) as served
-        left join lateral queen.job_row_v1(c.group_id, c.partition_id, c."offset") as j on true
+        from queen.present_cursors_v1(p) as m
         cross join lateral (
-            select case
-                       when j.due_at < 'infinity' then queen.job_state_v1(j, statement_timestamp())
-                       when (c.committed >= c."offset" or (c.cursor).set_aside @> c."offset" or j.due_at = 'infinity')
-                            and exists (select from queen.log_dlq e
-                                        where e.partition_id = p.id and e."offset" = s.off
-                                          and (e.consumer_group = c.consumer_group and e.rewound_for is null) is true)
-                           then 'dead_letter'
-                       else coalesce(queen.job_state_v1(j, statement_timestamp()),
-                                     queen.search_group_state_v1(c."offset", c.committed, c.cursor, clock_timestamp(), c.is_removed,
-                                                                 s.created_at < queen.group_start_time_v1(c.group_id)))
-                   end as state,
-                   coalesce(queen.job_error_v1(j), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error
-            offset 0) as t) as u
+            select queen.filter_group_v1(m.consumer_group) as name, queen.group_start_time_v1(m.group_id) as started_at,
+                   queen.filter_group_v1(m.consumer_group) = any (l.dead_in) as has_letter
+            offset 0) as g
+        cross join lateral queen.message_in_group_v1(p, s.off, m.group_id, m.consumer_group, m.committed, m.cursor, g.started_at, s.created_at, g.has_letter) as c
+        cross join lateral queen.state_words_v1(c.state) as w
+        cross join queen.served_groups_v1(q, g.name) as served
+        cross join lateral (select coalesce(queen.job_error_v1(c.job), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error offset 0) as t
+        where queen.group_is_visible_v1(m.consumer_group)) as u
     left join lateral (
         select e.error, e.retry_count from queen.log_dlq e
         where e.partition_id = p.id and e."offset" = s.off order by e.failed_at desc limit 1) as d on true

@@ -5,11 +5,10 @@
 --             p_limit, p_offset
 --             p_to_offset  the highest offset to list; with it, a NULL p_from is no bound
 -- Returns:    one row per message. blob: its segment, on the first row of each segment; NULL on the
---             others, and on all of a segment when the segments before it hold 64 MB together. facts: of message_rows_v1, or ''
+--             others, and on all of a segment when the segments before it hold 64 MB together. facts: of job_facts_json_v1, or ''
 -- Algorithm:  queues and their partitions by their last write, newest first, until none can hold anything newer
---             than the page's last message. In each, the window and the status bound the offsets, so that
---             what lies outside is not looked at; then its segments backwards, at most one page full.
---             A partition's progress is read once. Only a message that may have copies needs message_standing_v1.
+--             than the page's last message. In each, the window bounds the offsets, so that what lies outside
+--             is not looked at; then its segments backwards, or the messages with the status, at most one page full.
 -- Tables:     queues, log_partitions, log_segments, log_consumers, log_dlq, log_jobs (read)
 -- Locks:      none
 create or replace function queen.messages_list_v1(p_queue text, p_partition text, p_namespace text, p_task text,
@@ -32,21 +31,20 @@ declare
         p_from, case when p_to_offset is null then v_now - interval '1 hour' else 'epoch' end);
     v_queue record;
     v_part record;
-    v_progress record;
     v_low bigint;
     v_high bigint;
-    v_listed bigint[];           -- offsets that an index gives the status
+    v_listed bigint[];           -- the offsets that have the status
     v_found record;
     v_pids uuid[] := '{}';       -- what was found, newest first once it is cut to v_need
     v_bases bigint[] := '{}';
     v_offsets bigint[] := '{}';
     v_times timestamptz[] := '{}';
 begin
-    if p_status not in ('', 'dead_letter', 'completed', 'processing', 'pending', 'retrying', 'cancelled') or v_need = 0 then
+    if v_need = 0 then
         return;
     end if;
     for v_queue in
-        select q.id, n.last_write_at, q.filtered_groups is not null as has_filters
+        select q.id, n.last_write_at
         from queen.visible_queues_v1() as q
         cross join lateral (select x.last_write_at from queen.log_partitions x where x.queue_id = q.id
                             order by x.last_write_at desc limit 1) as n
@@ -67,65 +65,26 @@ begin
             v_high := case when p_to is null or v_part.last_created_at <= p_to then v_part.last_offset
                            else queen.log_offset_at_v1(v_part.id, p_to + interval '1 microsecond') end;
             v_high := least(v_high, p_to_offset);
-            select * into v_progress from queen.log_progress_v1(v_part.id);
-            v_listed := null;
-            if p_status = 'dead_letter' then
-                v_listed := array(select distinct d."offset" from queen.log_dlq d
-                                  where d.partition_id = v_part.id and d."offset" between v_low and v_high
-                                  order by 1 desc limit v_need);
-            elsif p_status not in ('', 'completed') and v_progress.group_ids is not null then
-                v_listed := queen.messages_with_rows_v1(v_part.id, p_status, v_low, v_high, v_need);
+            continue when v_low > v_high;
+            if p_status <> '' then
+                v_listed := queen.messages_with_status_v1(v_part.id, p_status, v_low, v_high, v_need);
+                continue when v_listed = '{}';
             end if;
-            if p_status = 'retrying' then
-                v_listed := v_listed || array(
-                    select k.o
-                    from unnest(v_progress.retrying) as k (o),
-                         queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions, v_progress.queue_mode_id) as r
-                    where k.o between v_low and v_high
-                      and queen.message_status_v1(v_part.id, k.o, null, null, null, r.status, v_progress.retrying) = 'retrying');
-            end if;
-            if p_status = 'completed' then
-                v_high := least(v_high, v_progress.completed_upto);
-            end if;
-            if v_queue.has_filters and p_status not in ('', 'dead_letter') then
-                v_listed := v_listed || queen.filter_listed_v1(v_part.id, p_status, v_low, v_high, v_need);
-            end if;
-            if p_status = 'completed' then
-                if v_queue.has_filters and v_progress.queue_mode_id is null then
-                    v_high := least(v_high, queen.filter_passed_v1(v_part.id, p_group => null));
-                end if;
-            elsif p_status = 'pending' then
-                v_low := greatest(v_low, v_progress.completed_upto + 1);
-            elsif p_status = 'processing' then
-                v_low := greatest(v_low, (select min(s.o) from unnest(v_progress.span_from) as s (o)),
-                                  v_progress.completed_upto + 1);
-                v_high := least(v_high, coalesce((select max(s.o) from unnest(v_progress.span_to) as s (o)), -1));
-            elsif p_status <> '' then
-                v_high := -1;
-            end if;
-            continue when v_low > v_high and coalesce(v_listed, '{}') = '{}';
 
             select array_agg(t.base_offset) as bases, array_agg(t.o) as offsets, array_agg(t.created_at) as times
             into v_found
             from (select s.base_offset, k.o, s.created_at
                   from unnest(v_listed) as k (o)
                   cross join lateral queen.log_segments_at_v1(array[v_part.id], array[k.o]) as s
-                  union
+                  union all
                   (select s.base_offset, k.o, s.created_at
                    from queen.log_segments s
                    cross join lateral generate_series(least(s.end_offset, v_high),
                                                       greatest(s.base_offset, v_low), -1) as k (o)
-                   where v_low <= v_high and s.partition_id = v_part.id and s.base_offset <= v_high
+                   where p_status = '' and s.partition_id = v_part.id and s.base_offset <= v_high
                      and s.base_offset >= coalesce((select l.base_offset from queen.log_segments l
                                                     where l.partition_id = v_part.id and l.base_offset <= v_low
                                                     order by l.base_offset desc limit 1), v_low)
-                     and (p_status = ''
-                          or p_status = case
-                              when v_queue.has_filters then (select m.status from queen.message_standing_v1(v_part.id, k.o) as m)
-                              else (select queen.message_status_v1(v_part.id, k.o, v_progress.completed_upto,
-                                                                   v_progress.span_from, v_progress.span_to, r.status, v_progress.retrying)
-                                    from queen.message_rows_v1(v_part.id, k.o, v_progress.group_ids, v_progress.positions,
-                                                               v_progress.queue_mode_id) as r) end)
                    order by s.base_offset desc, k.o desc
                    limit v_need)) as t;
             continue when v_found.offsets is null;
@@ -158,23 +117,19 @@ begin
         from page p
         join queen.log_segments s on s.partition_id = p.pid and s.base_offset = p.base
         where p.first
-    ), progress as materialized (
-        select t.pid, g.* from (select distinct p.pid from page p) as t
-        cross join lateral queen.log_progress_v1(t.pid) as g
+    ), standing as materialized (
+        select t.pid, m.* from (select p.pid, array_agg(p.off) as offsets from page p group by p.pid) as t
+        cross join lateral queen.messages_standing_v1(t.pid, t.offsets) as m
     )
     select g.pid, queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
-           coalesce(m.status, queen.message_status_v1(g.pid, g.off, r.completed_upto, r.span_from, r.span_to, j.status, r.retrying)),
-           coalesce(m.consumed_by, (select count(*) from unnest(r.committed) as c (o) where c.o >= g.off)::int - j.unconsumed),
-           cardinality(r.committed), coalesce(j.lease_expires_at, r.lease_expires_at),
+           m.status, m.consumed_by, m.total_groups, m.lease_expires_at,
            case when g.first and b.fits then
                (select s.blob from queen.log_segments s where s.partition_id = g.pid and s.base_offset = g.base) end,
-           coalesce(m.facts::text, j.facts::text, '')
+           coalesce(queen.job_facts_json_v1(m.job)::text, '')
     from page g
-    join progress r on r.pid = g.pid
-    cross join lateral queen.message_rows_v1(g.pid, g.off, r.group_ids, r.positions, r.queue_mode_id) as j
+    join standing m on m.pid = g.pid and m."offset" = g.off
     cross join lateral queen.log_catalog_v1(g.pid) as lp
     join queen.queues q on q.id = lp.queue_id
-    left join lateral (select * from queen.message_standing_v1(g.pid, g.off) where q.filtered_groups is not null offset 0) as m on true
     left join bytes b on b.pid = g.pid and b.base = g.base
     order by g.n;
 end

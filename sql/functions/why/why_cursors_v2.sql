@@ -8,6 +8,7 @@
 --             cursor_lag_v1, with the cursor's rows.
 --             behind_retry: its lease is that of a retry; room: the reason of group_room_v1.
 --             The others leave those to why_rows_v1. head: its first pending offset;
+--             state: of cursor_state_v1, in the words of `why`;
 --             attempts: deliveries of the head; expiries: its expired leases, counted as the next
 --             claim will; isolating: maxDeliveries delivers it alone; singly: that does, or
 --             transaction_isolate_v1; expiries_since_late_ack: see log_late_ack_v1;
@@ -33,7 +34,7 @@ returns table (
     renewed_at timestamptz,
     attempts int,
     retries_used int,
-    lease_expired boolean,
+    state text,
     expiries int,
     isolating boolean,
     expiries_since_late_ack int,
@@ -92,7 +93,7 @@ as $$
                else 0
            end as attempts,
            coalesce(consumer.batch_retry_count, 0) as retries_used,
-           expired.batch_end is not null as lease_expired,
+           word.of_why as state,
            case
                when consumer.lease_conflated and consumer.batch_end is not null
                    then greatest(
@@ -144,6 +145,8 @@ as $$
     cross join lateral (select (backlog.cursor).*) as consumer
     cross join lateral queen.claim_hold_v1(
         backlog.cursor, p_now, queues, backlog.unread, backlog.head_at) as hold
+    cross join lateral queen.cursor_state_v1(backlog.cursor, backlog.head - 1, p_now) as own
+    cross join lateral queen.state_words_v1(own.state) as word
     -- 2a. Where the leased batch ends. The lease of a retry does not count.
     cross join lateral (
         select case

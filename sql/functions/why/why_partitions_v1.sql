@@ -24,7 +24,7 @@ as $$
                p_group, (select maintenance.pop from queen.maintenance_get_v1() as maintenance),
                entry.reason,
                queen.why_duplicate_step_v1(entry.batch_end, entry.expiries, entry.last_error),
-               expiring.crashing, entry.lease_expired, entry.attempts),
+               expiring.crashing, entry.state),
            entry.failing and not queen.group_is_reader_v1(p_group),
            consumer.singly and consumer.unread > 0,
            entry.attempts, entry.last_error
@@ -36,9 +36,9 @@ as $$
             select false as is_row,
                    consumer.retries_used > 0
                    or consumer.expiries > 0
-                   or consumer.lease_expired
+                   or consumer.state = 'lease_expired'
                    or (consumer.last_error)."offset" is not null as failing,
-                   consumer.reason, consumer.attempts, consumer.last_error, consumer.lease_expired,
+                   consumer.reason, consumer.attempts, consumer.last_error, consumer.state,
                    consumer.batch_end, consumer.expiries, consumer.expiries_since_late_ack,
                    consumer.isolating
             where consumer.unread > 0
@@ -47,7 +47,7 @@ as $$
             select true as is_row, job.failing,
                    queen.why_row_reason_v1(
                        p_queue, p_group, job.reason, replay.paused_until, consumer.room),
-                   job.attempts, job.last_error, job.lease_expired, job.batch_end, job.expiries,
+                   job.attempts, job.last_error, job.state, job.batch_end, job.expiries,
                    job.expiries_since_late_ack, false as isolating
             from queen.why_rows_v1(
                      consumer.group_id, consumer.partition_id, consumer.jobs_floor, p_now,

@@ -266,9 +266,9 @@ begin
                    chosen.head_at as oldest,
                    chosen.attempts > (chosen.open = 0)::int
                    or chosen.retries_used > 0
-                   or chosen.lease_expired
+                   or chosen.state = 'lease_expired'
                    or chosen.expiries > 0 as failing,
-                   chosen.attempts, chosen.retries_used, chosen.lease_expired, chosen.expiries,
+                   chosen.attempts, chosen.retries_used, chosen.state as own_state, chosen.expiries,
                    chosen.isolating, chosen.expiries_since_late_ack, chosen.conflated,
                    chosen.behind_retry, chosen.lease_id, chosen.batch_end, chosen.batch_size,
                    chosen.last_error, chosen.reason, chosen.leased_until, chosen.paused_until,
@@ -281,7 +281,7 @@ begin
             union all
             -- 7b. One for each open job or retry that could reach the page.
             select true as is_row, job.head, 1 as pending, job.oldest, job.failing, job.attempts,
-                   job.retries_used, job.lease_expired, job.expiries, false as isolating,
+                   job.retries_used, job.state, job.expiries, false as isolating,
                    job.expiries_since_late_ack, false as conflated, false as behind_retry,
                    null as lease_id, job.batch_end, 1 as batch_size, job.last_error,
                    queen.why_row_reason_v1(
@@ -396,7 +396,7 @@ begin
             select queen.why_state_v1(
                 behind.consumer_group, v_maintenance.pop, behind.reason,
                 queen.why_duplicate_step_v1(behind.batch_end, behind.expiries, behind.last_error),
-                behind.crashing, behind.lease_expired, behind.attempts) as state
+                behind.crashing, behind.own_state) as state
             offset 0
         ) as verdict
     ),

@@ -19,7 +19,7 @@ returns table (
     failing boolean,
     attempts int,
     retries_used int,
-    lease_expired boolean,
+    state text,
     expiries int,
     batch_end bigint,
     last_error queen.nack_error,
@@ -42,20 +42,20 @@ as $$
                )) as oldest,
            job.failing, job.attempts,
            job.failures as retries_used,
-           job.state = 'ready' and job.leased_at is not null as lease_expired,
+           word.of_why as state,
            job.expiries_now as expiries,
            case when job.leased_at is not null then job."offset" end as batch_end,
            job.error as last_error,
            case job.state
-               when 'running' then 'leased'
-               when 'retrying'
+               when 'running' then word.of_why
+               when 'retry_pause'
                    then case
-                       when (job.reprieve).deadline is null then 'retry_pause'
+                       when (job.reprieve).deadline is null then word.of_why
                        else 'crash_loop'
                    end
            end as reason,
            case when job.state = 'running' then job.due_at end as leased_until,
-           case when job.state = 'retrying' then job.due_at end as paused_until,
+           case when job.state = 'retry_pause' then job.due_at end as paused_until,
            queen.why_renews_v1(job.leased_at, job.renewed_at, job.due_at, p_now) as is_renewed,
            job.blob,
            job.expiries_now - job.late_ack_expiries as expiries_since_late_ack,
@@ -91,10 +91,11 @@ as $$
     ) as page
     -- 2. Read each chosen row in full.
     cross join lateral (
-        select job_row.*, page.failing,
-               queen.job_state_v1(job_row, p_now) as state,
+        select job_row.*, page.failing, own.state,
                queen.job_error_v1(job_row) as error,
                queen.job_expiries_v1(job_row, p_now) as expiries_now
-        from queen.job_row_v1(p_group_id, p_partition_id, page."offset") as job_row
-    ) as job;
+        from queen.job_row_v1(p_group_id, p_partition_id, page."offset") as job_row,
+             queen.message_state_v1(page."offset", null, null, job_row, p_now) as own
+    ) as job
+    cross join lateral queen.state_words_v1(job.state) as word;
 $$;

@@ -23,7 +23,7 @@ returns table (
     failing boolean,
     attempts int,
     retries_used int,
-    lease_expired boolean,
+    state text,
     expiries int,
     batch_end bigint,
     last_error queen.nack_error,

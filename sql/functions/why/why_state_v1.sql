@@ -1,4 +1,5 @@
--- why_state_v1: the state of a cursor's first pending message, or of an open row.
+-- why_state_v1: what why_queue_v1 says of a cursor or an open row. A hold or a diagnosis goes
+-- before its own state.
 --
 -- Parameters: p_maintenance  pop maintenance is on
 --             p_duplicate_step, p_crashing  of why_duplicate_step_v1 and why_crash_loop_v1
@@ -10,8 +11,7 @@ create or replace function queen.why_state_v1(
     p_reason text,
     p_duplicate_step boolean,
     p_crashing boolean,
-    p_lease_expired boolean,
-    p_attempts int
+    p_state text
 )
 returns text
 language sql stable
@@ -23,9 +23,6 @@ as $$
         when p_reason in ('paused', 'group_paused') then p_reason
         when p_duplicate_step then 'duplicate_step'
         when p_crashing then 'crash_loop'
-        when p_reason is not null then p_reason
-        when p_lease_expired then 'lease_expired'
-        when p_attempts > 0 then 'retrying'
-        else 'waiting'
+        else coalesce(p_reason, p_state)
     end;
 $$;

@@ -1,6 +1,7 @@
 // The steps of an operator, and the reads that compare the stored state with the model.
 import { query } from '../queen.mjs';
 import { countSeek } from './cursor.mjs';
+import { expectOneState } from './one_state.mjs';
 import { HOUR } from './options.mjs';
 import { popPartition } from './steps_deliver.mjs';
 import { GROUPS } from './tenant.mjs';
@@ -175,6 +176,7 @@ export async function inspect(t) {
     await expectBacklogs(t);
     await expectDeadLetters(t);
     await expectLosses(t);
+    await expectOneState(t);
     const { results } = await t.call('POST', '/kv', { operations: [{ op: 'get', ns: t.namespace, key: 'counter' }] });
     t.expect('counter', results[0].value ?? 0, counter);
 }

@@ -3,6 +3,7 @@ import { random } from '../../random.mjs';
 import { sleep } from '../../wait.mjs';
 import { passHours } from '../../internals/clock.mjs';
 import { optionsOf } from '../default_pause.mjs';
+import { expectOneState } from '../one_state.mjs';
 import { HOUR, someOptions } from '../options.mjs';
 import { liftEverything, pauseGroup, pauseQueue, resume } from '../steps_flow.mjs';
 import { limitGroup } from '../steps_group.mjs';
@@ -85,6 +86,7 @@ class JobWalk {
             await followReleases(this.t);
             this.checkLedger();
         }
+        await expectOneState(this.t);
     }
 
     checkLedger() {
