@@ -1624,7 +1624,7 @@ paths:
         | `max_concurrency` | waits until one of the group's leases ends |
         | `rate_limit` | is held by `rateLimit` until `limitedUntil` |
         | `lease_expired` | is ready again, because its lease expired |
-        | `retrying` | is ready again, because it was not completed |
+        | `retrying` | is ready again, after it or a later message of its batch has failed |
         | `waiting` | is ready, and no consumer has taken it |
 
         Each open job, and each retry under `retryMode: "later"`, has an entry of its own. Its `kind` is `job` or `retry`. The jobs that were never delivered share one entry.
@@ -2957,9 +2957,9 @@ paths:
       operationId: listMessages
       summary: List messages
       description: |
-        - A message's status follows the cursor of consumers without a group or, if there is none, the slowest group.
-        - A job, or a retry under `retryMode: "later"`, is `processing` while any group runs it, and `retrying` while any group's retry waits. It is `cancelled` if a group
-          has cancelled it and no other awaits it. Counts such as a queue's `completed` include cancelled messages.
+        - A message has a state in each group, as a search shows. Its `status` is the first of these that it has in any group: `dead_letter`, `processing`, `retrying`, `pending`, `cancelled`, `completed`, `skipped`.
+          Once consumers without a group have finished it, a named group keeps it open only with a failure or an open job.
+        - Counts such as a queue's `completed` include cancelled and skipped messages.
         - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact.
           A time window that ended long ago is slow on many partitions.
         - An `offset` above 10,000 gets 400. `from` and `to` reach older messages, and so does `toOffset`.
@@ -3100,9 +3100,9 @@ paths:
         | `processing` | A consumer holds a lease on it. |
         | `retrying` | It has failed or its lease has expired, and it will be delivered again. |
         | `completed` | The group has acked it, or set a position past it. |
-        | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. |
+        | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. A seek can make it `pending` again. |
         | `cancelled` | The job or its retry was cancelled for the group. |
-        | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. Or it dropped the message, or its dead letter was deleted. |
+        | `skipped` | The group started later, or a seek, a clear or retention moved it past the message. Or the message does not match its condition, or it was dropped, or its dead letter was deleted. |
 
         A message also shows as `completed` if it was conflated, or if its dead letter was replayed. So can one that retention removed
         unread. A cursor remembers the last eight ranges that seeks and clears skipped, until a position moves it, and the last 32 that it dropped; older ones can show as `completed` too.
@@ -3256,7 +3256,7 @@ paths:
                         consumed: {type: boolean}
                         reader: {$ref: '#/components/schemas/GroupReader'}
                         ownOptions: {$ref: '#/components/schemas/GroupOptions', description: They override queueConfig.}
-                        state: {type: string, enum: [ready, running, retrying, cancelled, skipped, dead_letter], description: 'Absent if the group has completed it, or has it pending or leased in order.'}
+                        state: {type: string, enum: [ready, running, retrying, cancelled, skipped, dead_letter], description: 'Absent if the group has completed it, or has it pending in order.'}
                         attempts: {type: integer}
                         lastError: {type: string}
                         nextRetryAt: {type: string, format: date-time}
@@ -6723,7 +6723,7 @@ components:
       name: status
       in: query
       description: Only messages in this state. failed means dead_letter.
-      schema: {type: string, enum: [pending, processing, retrying, completed, cancelled, dead_letter, failed]}
+      schema: {type: string, enum: [pending, processing, retrying, completed, cancelled, skipped, dead_letter, failed]}
     from: {name: from, in: query, description: Start of the time range. A time series covers up to ten years., schema: {type: string}}
     to: {name: to, in: query, description: 'End of the time range, inclusive. A date alone includes that day, except in a purge of dead letters and in their listing with count=true and limit=1.', schema: {type: string}}
     partitionIdInPath: {name: partitionId, in: path, required: true, schema: {type: string}}

@@ -140,7 +140,7 @@ describe('messages', { concurrency: 4 }, () => {
         assert.deepEqual(m.queueConfig, { leaseTime: 60, retryLimit: 3, retryDelay: 0, ttl: 3600, priority: 0 });
         assert.deepEqual(m.mode, { hasQueueMode: false, busGroupsCount: 1, type: 'bus' });
         assert.equal(m.consumerGroups.length, 1);
-        assert.deepEqual(Object.keys(m.consumerGroups[0]), ['name', 'group', 'consumed', 'leaseExpiresAt']);
+        assert.deepEqual(Object.keys(m.consumerGroups[0]), ['name', 'group', 'consumed', 'leaseExpiresAt', 'state']);
         assert.deepEqual([m.consumerGroups[0].name, m.consumerGroups[0].group, m.consumerGroups[0].consumed], ['g', 'g', false]);
         assert.match(m.consumerGroups[0].leaseExpiresAt, TIME);
         for (const [p, t] of [[pid, 'none'], [NOBODY, 'a'], ['no-uuid', 'a']]) assertError(await c.queen.get(path(p, t)), 404, /^Message not found$/);

@@ -25,6 +25,17 @@ describe('the state of a message', () => {
             [['buries', false, 'dead_letter'], ['completes', true, undefined], ['fails', false, 'retrying'], ['seeks', false, 'skipped']]);
     });
 
+    it('is skipped in the list once no group has consumed or awaits it', async () => {
+        const queue = unique();
+        await c.queen.push(queue, ['a', 'b']);
+        const batch = await c.queen.take(queue, ['a'], { ...group('g'), batch: 1 });
+        await batch.complete();
+        for (const name of ['g', 'h']) await c.queen.post(`/api/v1/consumer-groups/${name}/queues/${queue}/seek`, { toEnd: true });
+        assert.deepEqual([await listed(queue, 'completed'), await listed(queue, 'skipped')], [['a'], ['b']]);
+        const { status, busStatus } = (await detail({ partitionId: batch.partitionId, transactionId: 'b' })).json;
+        assert.deepEqual([status, busStatus], ['skipped', { consumedBy: 0, totalGroups: 2 }]);
+    });
+
     const stateOf = async (partitionId, transactionId) => (await detail({ partitionId, transactionId })).json.consumerGroups.map(({ consumed, state }) => state ?? consumed)[0];
     const purge = (queue) => c.queen.request('DELETE', `/api/v1/dlq${query({ queue })}`);
     const rewind = (queue) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2020-01-01T00:00:00Z' });

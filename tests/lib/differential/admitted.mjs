@@ -1,5 +1,6 @@
 // The intended differences from the latest release. README.md says how to add one.
 import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
+import { mismatches } from './compare.mjs';
 
 /**
  * @typedef {object} Entry
@@ -13,6 +14,13 @@ import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
 
 const ONE_TEXT = 'transaction is unresolvable, already committed, or acknowledgment is stale';
 
+/** Whether two answers about messages differ, and only in their states. @param {import('./lockstep.mjs').Exchange} exchange */
+function differInStates({ step, released, current }) {
+    const paths = mismatches(released, current).map(({ path }) => path);
+    return ['listMessages', 'showMessage'].includes(step.do) && paths.length > 0
+        && paths.every((path) => /^body\..*\b(status|queueStatus|state|consumedBy)$/.test(path));
+}
+
 /** @type {Entry[]} */
 export const ADMITTED = [
     {
@@ -24,5 +32,14 @@ export const ADMITTED = [
             { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'failed' }] },
         ],
         rewords: { [ERROR_COMMITTED]: ONE_TEXT, [ERROR_UNRESOLVABLE]: ONE_TEXT },
+    },
+    {
+        changelog: "A message's `status` now agrees",
+        example: [
+            { do: 'push', items: [{ queue: 'q', id: 'a' }] },
+            { do: 'seek', queue: 'q', consumerGroup: 'g', toEnd: true },
+            { do: 'listMessages', queue: 'q' },
+        ],
+        ends: differInStates,
     },
 ];

@@ -4,8 +4,8 @@ import { query, QUEUE_MODE } from '../queen.mjs';
 
 /**
  * @typedef {import('./tenant.mjs').Tenant} Tenant
- * @typedef {{partition: string, offset: number}} Place
- * @typedef {Place & {partitionId: string, transactionId: string, inLog: boolean, groups: {name: string, state: string}[]}} Hit
+ * @typedef {{partition: string, partitionId: string | null, offset: number}} Place
+ * @typedef {Place & {transactionId: string, inLog: boolean, groups: {name: string, state: string}[]}} Hit
  * @typedef {(what: string, actual: unknown, expected: unknown) => void} Expect
  */
 
@@ -22,7 +22,8 @@ const OF_JOBS = {
 const OF_WHY = { leased: ['processing'], retry_pause: ['retrying'], lease_expired: ['retrying'], retrying: ['retrying'], waiting: ['pending'] };
 const HELD_BY_OTHERS = ['leased/retry', 'leased/deleted']; // the lease is not for the entry's message
 
-const placeOf = (/** @type {Place} */ { partition, offset }) => `${partition}@${offset}`;
+/** The job partition and an ordered one may both be called Default. Only a job's partitionId is a UUID of version 8. @param {Place} place */
+const placeOf = ({ partition, partitionId, offset }) => `${partitionId?.[14] === '8' ? 'jobs' : partition}@${offset}`;
 const stateIn = (/** @type {Hit | undefined} */ hit, /** @type {string} */ group) => hit?.groups.find(({ name }) => name === group)?.state;
 
 /** @param {Tenant} t @param {object} [parameters] */
@@ -30,12 +31,12 @@ async function list(t, parameters) {
     return (await t.call('GET', `/messages${query({ queue: t.queue, from: EVER, limit: 1000, ...parameters })}`)).messages;
 }
 
-/** Every payload is a JSON string with the tenant's name. @param {Tenant} t @returns {Promise<Hit[]>} */
+/** Every payload is a JSON string. @param {Tenant} t @returns {Promise<Hit[]>} */
 async function searchAll(t) {
     const hits = [];
     let cursor;
     do {
-        const step = await t.call('GET', `/messages/search${query({ queue: t.queue, text: t.name, limit: 100, cursor })}`);
+        const step = await t.call('GET', `/messages/search${query({ queue: t.queue, text: '"', limit: 100, cursor })}`);
         hits.push(...step.messages.filter(({ inLog }) => inLog));
         cursor = step.next;
     } while (cursor);
@@ -59,6 +60,7 @@ function expectAmong(expect, what, actual, allowed) {
 async function compareLists(t, expect, listed, hits) {
     for (const message of listed) {
         const hit = hits.get(placeOf(message));
+        expect(`the search finds ${placeOf(message)}`, Boolean(hit), true);
         if (!hit) continue;
         expectAmong(expect, `the status of ${placeOf(message)}, found as ${JSON.stringify(hit.groups)}`, message.status, allowedStatuses(hit));
         expect(`who has consumed ${placeOf(message)}`, message.busStatus.consumedBy,
@@ -87,9 +89,9 @@ async function comparePages(t, expect, listed, hits) {
 /** @param {Tenant} t @param {Expect} expect @param {Map<string, Hit>} hits */
 async function compareBacklogs(t, expect, hits) {
     const why = await t.call('GET', `/resources/queues/${t.queue}/why?limit=100&byCause=true`);
-    for (const { consumerGroup, partition, head, failing, state, cause } of why.partitions) {
+    for (const { consumerGroup, partition, partitionId, head, failing, state, cause } of why.partitions) {
         const isOfFailing = failing && ['retry_pause', 'retrying'].includes(state);
-        const place = placeOf({ partition, offset: (isOfFailing ? failing : head).offset });
+        const place = placeOf({ partition, partitionId, offset: (isOfFailing ? failing : head).offset });
         const found = stateIn(hits.get(place), consumerGroup);
         const waitsForOthers = HELD_BY_OTHERS.includes(cause);
         if (found) expectAmong(expect, `${place} of ${consumerGroup}, which why calls ${cause}`, found, (!waitsForOthers && OF_WHY[state]) || OPEN);
@@ -115,6 +117,8 @@ async function compareJobs(t, expect, consumerGroup, hits) {
         // A dead letter is listed also when its message is open again, and a message can have several.
         const [state, ...others] = new Set(states.filter((one) => one !== 'dead' || found === 'dead_letter'));
         expect(`further states of the job ${placeOf(hit)} of ${consumerGroup}, which is ${state}`, others, []);
+        // While the replay of a flow's job waits outside the log, it is listed instead of the job.
+        if (!state && found === 'cancelled' && jobs.some((job) => job.offset === null)) continue;
         if (found) expectAmong(expect, `${placeOf(hit)} of ${consumerGroup}, a job that is ${state}`, found, OF_JOBS[state] ?? []);
     }
     const states = Object.keys(counts);

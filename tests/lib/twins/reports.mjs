@@ -2,7 +2,7 @@
 import { GROUP_PATH, QUEUE } from './twin.mjs';
 
 const EVER = 'from=2000-01-01T00:00:00Z';
-const STATUSES = ['', 'pending', 'processing', 'retrying', 'completed', 'cancelled', 'dead_letter'];
+const STATUSES = ['', 'pending', 'processing', 'retrying', 'completed', 'cancelled', 'skipped', 'dead_letter'];
 const OF_QUEUE = `resources/queues/${QUEUE}`;
 
 /** name: the same for both twins. part: what is compared of an answer that also describes the host. */
