@@ -35,7 +35,7 @@ create function pg_temp.grow(p_from int, p_to int) returns void language sql as 
     select from (select array_agg('n.q'::text), array_agg('idle' || n), array_agg(1), array_agg(pg_temp.hash('a')), array_agg('a'::bytea)
                  from generate_series(p_from, p_to) as n) as a (q, p, n, h, b),
                 queen.log_push_multi_v1(queen.segments_by_name_v1(a.q, a.p, a.n, a.h), a.b, null, false);
-    update queen.log_consumers c set committed = 0 from queen.log_catalog k where k.id = c.partition_id and k.name like 'idle%' and c.committed < 0;
+    update queen.log_consumers c set committed = 0, total_consumed = 1 from queen.log_catalog k where k.id = c.partition_id and k.name like 'idle%' and c.committed < 0;
     with aged as (
         update queen.log_partitions set last_write_at = now() - substr(name, 5)::int * interval '0.5 s' - interval '20 s',
                                         last_created_at = now() - substr(name, 5)::int * interval '0.5 s' - interval '20 s'

@@ -9,6 +9,7 @@ create function pg_temp.fill(p_queue text, p_messages int) returns void language
 create function pg_temp.consume(p_queue text, p_group text default 'g') returns void language sql as $$
     select pg_temp.pop(p_queue, 'w', 1000000, p_group => p_group, p_auto => true) $$;
 create function pg_temp.skip(p_queue text) returns void language sql as $$
+    update queen.log_consumers set created_at = now() - interval '1 second' where partition_id = pg_temp.pid(p_queue); -- as if by an earlier transaction
     select queen.group_seek_v2('g', p_queue, 'p', true, null, p_ids => '', p_offset => null) $$;
 
 -- What the keeper does for the filtered group g. Only the first 30 messages match.
