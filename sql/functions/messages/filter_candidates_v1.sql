@@ -19,7 +19,6 @@ create or replace function queen.filter_candidates_v1(
     out outranked int8multirange
 )
 language plpgsql stable
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_low constant bigint := queen.filter_offset_v1(p_copies_id, p_low);

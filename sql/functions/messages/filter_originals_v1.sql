@@ -7,7 +7,6 @@ create or replace function queen.filter_originals_v1(
 )
 returns setof bigint
 language plpgsql stable strict
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
 declare
     c_copies constant int8multirange := p_copies * queen.offsets_between_v1(

@@ -3,7 +3,7 @@
 --
 -- Parameters: p_floor  the jobs_floor of its cursor; p_limit  most offsets
 -- Algorithm:  cancelled rows stay until retention, so they are read backwards, only as far as
---             needed.
+--             needed. The caller must turn off sorts.
 -- Tables:     log_jobs (read)
 -- Locks:      none
 create or replace function queen.messages_with_rows_v1(
@@ -18,8 +18,6 @@ create or replace function queen.messages_with_rows_v1(
 returns setof bigint
 language plpgsql stable
 rows 10
-set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
-set enable_sort = off
 as $$
 begin
     if p_status in ('cancelled', 'completed') then
