@@ -54,32 +54,7 @@ as $$
         select a.off, l.base_offset, l.created_at, l.blob, false, null from queen.log_segments_at_v1(array[p.id], array[a.off]) as l
         limit 1) as s on true
     cross join lateral queen.messages_standing_v1(p.id, array[s.off]) as r
-    cross join lateral (
-        select array_agg(e.consumer_group) filter (where e.rewound_for is null) as dead_in
-        from queen.log_dlq e where e.partition_id = p.id and e."offset" = s.off) as l
-    cross join lateral (
-        select json_agg(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(queen.json_extend_v1(json_build_object(
-                   'name', g.name, 'group', g.name, 'consumed', c.state = 'completed',
-                   'leaseExpiresAt', queen.time_text_v1(case when c.state = 'running' and (c.job).due_at is not null then (c.job).due_at
-                       when queen.lease_is_live_v1(c.cursor, statement_timestamp()) then (c.cursor).lease_expires_at end)::json),
-                   case when c.state = 'running' or (c.state = 'ready' and (c.job).due_at is not null) then json_build_object('state', w.of_jobs)
-                        when w.of_messages not in ('completed', 'pending') then json_build_object('state', w.of_messages) end),
-                   queen.job_facts_json_v1(c.job)),
-                   queen.group_reader_json_v1(q.id, g.name)), queen.group_own_json_v1(served.serving, g.name))
-                   order by g.name)::text as groups,
-               (json_agg(jsonb_build_object('consumerGroup', g.name) || queen.nack_error_json_v1(t.error)
-                         || jsonb_build_object('offset', s.off) order by g.name)
-                   filter (where (t.error)."offset" = c."offset"))::text as errors
-        from queen.present_cursors_v1(p) as m
-        cross join lateral (
-            select queen.filter_group_v1(m.consumer_group) as name, queen.group_start_time_v1(m.group_id) as started_at,
-                   queen.filter_group_v1(m.consumer_group) = any (l.dead_in) as has_letter
-            offset 0) as g
-        cross join lateral queen.message_in_group_v1(p, s.off, m.group_id, m.consumer_group, m.committed, m.cursor, g.started_at, s.created_at, g.has_letter) as c
-        cross join lateral queen.state_words_v1(c.state) as w
-        cross join queen.served_groups_v1(q, g.name) as served
-        cross join lateral (select coalesce(queen.job_error_v1(c.job), queen.nack_error_v1((c.cursor).last_error, c.committed)) as error offset 0) as t
-        where queen.group_is_visible_v1(m.consumer_group)) as u
+    cross join lateral queen.message_groups_json_v1(q, p, s.off, s.created_at) as u
     left join lateral (
         select e.error, e.retry_count from queen.log_dlq e
         where e.partition_id = p.id and e."offset" = s.off order by e.failed_at desc limit 1) as d on true

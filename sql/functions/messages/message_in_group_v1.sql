@@ -4,7 +4,7 @@
 -- Parameters: p_group_id .. p_cursor  of log_cursors_v1; group 0 has only its id
 --             p_started_at  of group_start_time_v1; p_created_at  of the message
 --             The last two are as for message_state_v1.
--- Returns:    state
+-- Returns:    lease_expires_at  of its row's live lease, or else of the cursor's
 --             "offset" .. job  where the group has the message, which for a filtered group is its
 --                 copy. Without a copy, that group has no `cursor`, and `committed` tells whether
 --                 it has judged the message. So it has skipped what does not match.
@@ -23,11 +23,23 @@ create or replace function queen.message_in_group_v1(
     p_is_delayed boolean default false
 )
 returns table (
-    state text, "offset" bigint, committed bigint, cursor queen.log_consumers, job queen.log_jobs
+    state text,
+    lease_expires_at timestamptz,
+    "offset" bigint,
+    committed bigint,
+    cursor queen.log_consumers,
+    job queen.log_jobs
 )
 language sql stable
 as $$
-    select verdict.state, stored."offset", stored.committed, stored.cursor, own_row.job
+    select verdict.state,
+           case
+               when verdict.state = 'running' and (own_row.job).due_at is not null
+                   then (own_row.job).due_at
+               when queen.lease_is_live_v1(stored.cursor, statement_timestamp())
+                   then (stored.cursor).lease_expires_at
+           end,
+           stored."offset", stored.committed, stored.cursor, own_row.job
     from (
         select p_partition.id, p_offset, p_group_id, p_committed, p_cursor, p_started_at
         where queen.group_is_filter_place_v1(p_group) is not true

@@ -91,14 +91,8 @@ begin
                    filter (
                        where own.state = 'completed'
                          and members.consumer_group <> '__QUEUE_MODE__')::int as consumed_by,
-               max(
-                   case
-                       when members.consumer_group <> '__QUEUE_MODE__' then null
-                       when own.state = 'running' and (own.job).due_at is not null
-                           then (own.job).due_at
-                       when queen.lease_is_live_v1(members.cursor, statement_timestamp())
-                           then (members.cursor).lease_expires_at
-                   end) as lease_expires_at,
+               max(own.lease_expires_at)
+                   filter (where members.consumer_group = '__QUEUE_MODE__') as lease_expires_at,
                (array_agg(own.job order by (own.job).attempts desc, (own.job).due_at)
                     filter (where (own.job).due_at < 'infinity'))[1] as job
         from members

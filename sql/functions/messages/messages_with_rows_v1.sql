@@ -3,7 +3,7 @@
 --
 -- Parameters: p_floor  the jobs_floor of its cursor; p_limit  most offsets
 -- Algorithm:  cancelled rows stay until retention, so they are read backwards, only as far as
---             needed. The caller must turn off sorts.
+--             needed.
 -- Tables:     log_jobs (read)
 -- Locks:      none
 create or replace function queen.messages_with_rows_v1(
@@ -18,6 +18,7 @@ create or replace function queen.messages_with_rows_v1(
 returns setof bigint
 language plpgsql stable
 rows 10
+set enable_sort = off
 as $$
 begin
     if p_status in ('cancelled', 'completed') then

@@ -102,7 +102,7 @@ describe('the failures of a filtered group', () => {
         assert.deepEqual(await states('y3'), Array(2).fill('pending, g false'));
         for (const id of ['y0', 'y3']) await (await g.take([id], { batch: 1 })).complete();
         assert.deepEqual(await states('y3'), Array(2).fill('completed, g true'));
-        assert.deepEqual(await states('n1'), Array(2).fill('completed, g skipped'));
+        assert.deepEqual(await states('n1'), Array(2).fill('skipped, g skipped'));
         const found = async (id) => (await json(`messages/search?queue=${g.queue}&transactionId=${id}`)).messages.map((hit) => hit.groups.map((group) => `${group.name} ${group.state}`));
         assert.deepEqual(await Promise.all(['y0', 'n1', 'y2'].map(found)), [[['g completed']], [['g skipped']], [['g dead_letter']]]);
         assert.deepEqual([(await letters(g)).map((l) => l.errorMessage), (await g.depth()).pending], [['declined'], 0]);
@@ -115,8 +115,8 @@ describe('the failures of a filtered group', () => {
         const listed = async (query) => (await json(`messages?queue=${g.queue}${query}`)).messages.map((m) => `${m.transactionId} ${m.status}`);
         for (const rests of [false, true]) {
             if (rests) await until(() => restPartitions(c.instance, g.queue), 'the partitions rest');
-            assert.deepEqual(await listed(''), ['y4 dead_letter', 'y3 completed', 'n2 completed', 'y1 dead_letter', 'n0 completed']);
-            assert.deepEqual(await listed('&status=completed'), ['y3 completed', 'n2 completed', 'n0 completed']);
+            assert.deepEqual(await listed(''), ['y4 dead_letter', 'y3 completed', 'n2 skipped', 'y1 dead_letter', 'n0 skipped']);
+            assert.deepEqual([await listed('&status=completed'), await listed('&status=skipped')], [['y3 completed'], ['n2 skipped', 'n0 skipped']]);
             assert.deepEqual(await listed('&status=dead_letter'), ['y4 dead_letter', 'y1 dead_letter']);
             assert.deepEqual(await listed('&status=dead_letter&limit=1&offset=1'), ['y1 dead_letter']);
         }

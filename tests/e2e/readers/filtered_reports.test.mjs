@@ -100,15 +100,15 @@ describe("a filtered group's backlog counts", () => {
 describe('the reports of a group that skips messages', () => {
     const listed = async (g, query) => (await json(`messages?queue=${g.queue}&${query}`)).messages.map((m) => m.transactionId).join(' ');
 
-    it('give a status to its matches, and call the others completed', async () => {
+    it('give a status to its matches, and call the others skipped', async () => {
         const g = await busy();
         await g.push(['n6', 'n7', 'y8', 'n9']);
         await g.depth();
         await restPartitions(c.instance, g.queue);
-        const statuses = ['dead_letter', 'processing', 'pending', 'completed'];
+        const statuses = ['dead_letter', 'processing', 'pending', 'skipped'];
         const lists = await Promise.all(statuses.map((status) => listed(g, `status=${status}`)));
         assert.deepEqual(lists, ['y0', 'y2', 'y8 y5 y4', 'n9 n7 n6 n3 n1']);
-        assert.equal(await listed(g, 'status=completed&partition=P&toOffset=7&limit=2&offset=1'), 'n6 n3');
+        assert.equal(await listed(g, 'status=skipped&partition=P&toOffset=7&limit=2&offset=1'), 'n6 n3');
         assert.equal(await listed(g, 'status=pending&partition=P&toOffset=6'), 'y4');
         for (const { partitionId, transactionId, status } of (await json(`messages?queue=${g.queue}`)).messages) {
             assert.ok(lists[statuses.indexOf(status)].includes(transactionId), `${transactionId} is ${status}`);
