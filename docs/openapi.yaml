@@ -4914,7 +4914,7 @@ paths:
         - {name: queue, in: query, required: true, description: A queue name., schema: {$ref: '#/components/schemas/EphemeralName'}}
         - {name: partition, in: query, description: A partition name., schema: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}}
         - {name: group, in: query, description: A consumer group., schema: {$ref: '#/components/schemas/EphemeralNameOrEmpty'}}
-        - $ref: '#/components/parameters/batch'
+        - {name: batch, in: query, description: 'Most messages, up to 10,000.', schema: {type: integer, format: int64, minimum: 1}}
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/autoAck'
