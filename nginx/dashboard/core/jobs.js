@@ -45,7 +45,7 @@ export const isTimer = ({ state, offset }) => state === 'held' || (state === 'sc
 export function placeOf({ partition, offset, cancelledId, createdAt, canCancel }) {
     if (typeof offset === 'number') return { partition, offset };
     if (cancelledId) return { partition, cancelledId };
-    return canCancel === false ? { partition } : { partition, createdAt };
+    return canCancel === false ? { partition } : { partition, createdAt: createdAt ?? undefined };
 }
 
 /** A job's partitionId is a version 8 UUID that ends in its offset plus one. @param {string} partitionId
