@@ -631,6 +631,7 @@ create table queen.flow_jobs (
     replay_created_at timestamptz,
     listed_at timestamptz not null default '-infinity',  -- when it was fired or last settled, which orders a key's resting rows
     replays jsonb,                                       -- by log_groups.id, when each replay began that was open when it was last settled
+    rewound_from text,                                   -- of a job that a move of the cursor has brought back: completed or failed
     primary key (message_id)
 );
 create index flow_jobs_failed on flow_jobs (key, ended_at) where state = 'failed' and ended_at is not null;
@@ -644,6 +645,21 @@ create index flow_jobs_replays on flow_jobs (replayed_for, replay_offset) where 
 create index flow_jobs_resting on flow_jobs (key, listed_at) where watch = 'rest';
 create index flow_jobs_turns on flow_jobs (key, state, kind, due_at, coalesce(turn_id, message_id)) include (turn_id, message_id, deliver_at) where key is not null;
 create trigger flow_job_changed after insert or delete or update on flow_jobs for each row execute function flow_job_changed_v1();
+
+-- The flow of a stored job that has no row in flow_jobs any more, in case a cursor moves back to it.
+create table queen.flow_history (
+    partition_id uuid not null,
+    "offset" bigint not null,
+    key text collate "C" not null,  -- without its tenant. The other columns are those of flow_jobs.
+    job_id text collate "C" not null,
+    kind smallint not null,
+    concurrency int,
+    cooldown_seconds double precision,
+    after text,
+    due_at timestamptz not null,
+    turn_id uuid not null,
+    primary key (partition_id, "offset")
+);
 
 -- The offsets that seeks have skipped for a group, in a partition with flows. It is written under the cursor's lock.
 create table queen.flow_skips (

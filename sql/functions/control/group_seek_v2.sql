@@ -17,7 +17,8 @@
 --             After a seek in every partition, a reading queue judges by its current options.
 -- Tables:     queues, log_catalog, log_partitions, log_segments (read), log_groups, log_consumers
 --             (insert, update), log_work (insert), reader_rules (delete), those of
---             group_seek_subscribe_v1, job_letters_seek_v1, jobs_seek_v1 and flow_skips_note_v1
+--             group_seek_subscribe_v1, job_letters_seek_v1, jobs_seek_v1, flow_cursor_moved_v1 and
+--             flow_skips_note_v1
 -- Locks, in order: the queues row KEY SHARE; reader_rules; those of group_seek_subscribe_v1 and
 --             log_cursors_make_v1; log_consumers FOR UPDATE ascending by partition_id. No push
 --             waits for these.
@@ -47,6 +48,7 @@ declare
     v_group queen.log_groups;
     v_ids uuid[];
     v_back uuid[];
+    v_jobs record;
     v_rows record;
     v_now timestamptz;
 begin
@@ -166,6 +168,10 @@ begin
     end loop;
 
     -- 5. Move the cursors, and add up the messages that are skipped or redelivered.
+    select sought.id, consumer.committed
+    into v_jobs
+    from unnest(v_ids) as sought (id), queen.log_cursor_v1(sought.id, p_group) as consumer
+    where queen.job_partition_is_v1(sought.id);
     v_now := clock_timestamp();
     with moved as (
         update queen.log_consumers consumer
@@ -210,6 +216,8 @@ begin
     -- 6. List the cursors that moved back, and record the seek for flows and in the group's row.
     perform queen.log_work_add_v1(v_queue, v_group.id, v_back, p_adds_pending => false);
     perform queen.queue_size_forget_v1(v_queue); -- any seek may place a cursor that now counts
+    perform queen.flow_cursor_moved_v1(v_group, v_jobs.id, v_jobs.committed)
+    where v_jobs.id is not null;
     perform queen.flow_skips_note_v1(v_group.id, p_group, sought.id)
     from unnest(v_ids) as sought (id)
     where exists (select from queen.flow_jobs);

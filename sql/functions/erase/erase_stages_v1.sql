@@ -68,6 +68,7 @@ begin
         ('unname', null, 'flow_jobs', c_has_jobs, 'message_id',
          'queue = $1 and (' || c_owned || ' or (partition_id is null and ended_at is not null))',
          null),
+        ('delete', null, 'flow_history', c_owned, null, null, null),
         ('delete', 'dedupRecords', 'job_receipts', c_owned, null, null, null),
         ('delete', 'dedupRecords', 'job_keys', c_has_jobs, 'digest', 'queue = $1', null),
         ('delete', 'dedupRecords', 'push_receipts', 'queue_id = $2', 'digest', c_hashed, null),

@@ -7,6 +7,7 @@
 -- Algorithm:  a job whose message is gone has failed. The exception is a replay whose history does
 --             not end in a failure: its row can only have gone with an ack, unless a clear or the
 --             age limit has reached it.
+--             A job that was rewound after its completion fails only with a dead letter.
 -- Tables:     flow_skips, queues, job_attempts (read), those of job_letters_at_v1, log_head_v1 and
 --             group_start_time_v1
 -- Locks:      none
@@ -25,15 +26,19 @@ declare
     c_replayed_at constant timestamptz := p_job.replays ->> p_group_id::text;
     v_too_early boolean;
 begin
-    if (
-            select s.offsets @> p_job."offset"
-            from queen.flow_skips s
-            where s.group_id = p_group_id and s.partition_id = p_job.partition_id
-        )
-        or exists (
+    if exists (
             select
             from queen.job_letters_at_v1(
                 p_group, p_job.partition_id, p_job."offset", p_job."offset")
+        )
+    then
+        return true;
+    elsif p_job.rewound_from = 'completed' then
+        return false;
+    elsif (
+            select s.offsets @> p_job."offset"
+            from queen.flow_skips s
+            where s.group_id = p_group_id and s.partition_id = p_job.partition_id
         )
     then
         return true;

@@ -3,7 +3,8 @@
 --
 -- Returns:    dropped  how many; more  there may be others
 -- Algorithm:  it waits for a timer that is firing, so the clear finds that job in the log.
--- Tables:     log_timers (delete), those of flow_jobs_drop_v1
+--             A job that was rewound after its completion does not fail.
+-- Tables:     log_timers, flow_jobs (delete), those of flow_jobs_drop_v1
 -- Locks:      log_timers ascending by timer_key
 create or replace function queen.flow_jobs_clear_v1(
     p_queue text, p_limit int, out dropped int, out more boolean
@@ -45,6 +46,7 @@ begin
     select array_agg(r.message_id), count(*)
     into v_ids, dropped
     from removed r;
+    delete from queen.flow_jobs f where f.message_id = any (v_ids) and f.rewound_from = 'completed';
     perform queen.flow_jobs_drop_v1(v_ids);
     more := cardinality(c_keys) is not distinct from p_limit;
 end

@@ -118,7 +118,16 @@ as $$
                         end
                     when 'ready' then 'running'
                     when 'retrying' then 'retry'
-                    when 'cancelled' then 'failed'
+                    when 'cancelled'
+                        then coalesce(
+                            (
+                                select replay.rewound_from
+                                from queen.job_held_replay_v1(
+                                    partition.groups[nth], partition.id,
+                                    (flow.job)."offset") as replay
+                                where replay.ended_at is null
+                            ),
+                            'failed')
                     when 'completed' then 'completed'
                 end,
                 case

@@ -6,7 +6,7 @@
 --             key.
 --             An end time never changes. cools_until is cleared once it has come, which frees the
 --             place.
--- Tables:     flow_jobs (update, delete), those of the functions called
+-- Tables:     flow_jobs (update, delete), flow_history (insert), those of the functions called
 -- Locks:      the rows that change FOR UPDATE SKIP LOCKED
 create or replace function queen.flow_jobs_settle_v2(p_tids tid[])
 returns tid[]
@@ -61,6 +61,18 @@ begin
     ), deleted as (
         delete from queen.flow_jobs f
         where f.ctid = any (array(select c.tid from changed c where c.watch is null))
+        returning f.*
+    ), remembered as (
+        insert into queen.flow_history (
+            partition_id, "offset", key, job_id, kind, concurrency, cooldown_seconds, after, due_at,
+            turn_id)
+        select d.partition_id, d."offset", queen.name_plain_v1(d.key),
+               coalesce(d.job_id, d.timer_key), d.kind, d.concurrency, d.cooldown_seconds, d.after,
+               d.due_at, coalesce(d.turn_id, d.message_id)
+        from deleted d
+        where d."offset" is not null
+        on conflict
+        do nothing
     ), updated as (
         update queen.flow_jobs f
         set state = case

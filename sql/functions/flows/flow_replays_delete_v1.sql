@@ -1,12 +1,17 @@
 -- flow_replays_delete_v1: deletes a group's replays that have not fired, also the cancelled ones.
 --
+-- Parameters: p_partition_id, p_upto  only the waiting jobs that were rewound, up to this offset.
+--                 Their marks go too, and their dead letters count again. NULL = all replays
 -- Algorithm:  the failure that such a replay had replaced counts again, unless another group's
 --             replay stands for it. The caller then settles it by the remaining groups.
 --             A replay whose timer is locked is left to timers_reopen_v1.
--- Tables:     flow_jobs (update, delete), log_timers, cancelled_timers (delete)
--- Locks:      log_timers, flow_jobs and cancelled_timers, all SKIP LOCKED; the caller holds the
---             cancelled replays
-create or replace function queen.flow_replays_delete_v1(p_group queen.log_groups)
+-- Tables:     flow_jobs (update, delete), log_timers, cancelled_timers, log_jobs (delete), log_dlq
+--             (update)
+-- Locks:      log_timers, flow_jobs, cancelled_timers and log_dlq, all SKIP LOCKED; the caller
+--             holds the cancelled replays, or the cursor
+create or replace function queen.flow_replays_delete_v1(
+    p_group queen.log_groups, p_partition_id uuid default null, p_upto bigint default null
+)
 returns void
 language plpgsql
 as $$
@@ -19,8 +24,29 @@ begin
         where replay.replayed_for = p_group.id
           and replay.partition_id is null
           and replay.state <> 'cooling'
+          and (p_partition_id is null
+               or (replay.replay_partition_id = p_partition_id
+                   and replay.replay_offset <= p_upto
+                   and replay.rewound_from is not null
+                   and replay.state in ('held', 'open')))
     loop
-        -- 1. Delete its timer, or the record of its cancel.
+        -- 1. Undo a rewind. Without its mark, a timer that is firing opens no job.
+        if p_partition_id is not null then
+            perform queen.jobs_delete_v1(
+                p_group.id, p_partition_id, v_replay.replay_offset, v_replay.replay_offset);
+            update queen.log_dlq letter
+            set rewound_for = null
+            where letter.id = any (array(
+                          select unlocked.id
+                          from queen.job_letters_rewound_v1(
+                                   p_group.id, p_partition_id, v_replay.replay_offset,
+                                   v_replay.replay_offset) as rewound
+                          join queen.log_dlq unlocked on unlocked.id = rewound.id
+                          for update of unlocked skip locked
+                      ));
+        end if;
+
+        -- 2. Delete its timer, or the record of its cancel.
         if v_replay.state in ('held', 'open') then
             delete from queen.log_timers timer
             where timer.ctid = (
@@ -50,7 +76,8 @@ begin
                   for update skip locked
               );
 
-        -- 2. Let the failure count again.
+        -- 3. Let the failure count again.
+        continue when v_replay.rewound_from = 'completed';
         perform queen.flow_jobs_replace_v1(
             array(
                 select failure.message_id

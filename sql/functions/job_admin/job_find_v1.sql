@@ -304,6 +304,7 @@ begin
     where p_offset is null
       and timer.queue = c_queue collate "C"
       and timer.txn = p_txn
+      and timer.reopens is not true
       and p_partition in ('', timer.partition)
     limit 1;
     if found then

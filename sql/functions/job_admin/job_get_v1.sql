@@ -11,7 +11,7 @@
 --             job_history_v1
 --             result, progress  as stored; the others of job_message_v1, but a record has the
 --             caller's txn
--- Tables:     cancelled_timers (read), those of the functions called
+-- Tables:     cancelled_timers, log_timers (read), those of the functions called
 -- Locks:      none
 create or replace function queen.job_get_v1(
     p_queue_id uuid,
@@ -52,6 +52,7 @@ as $$
 declare
     c_group constant queen.log_groups := queen.job_group_v1(p_queue_id, p_group);
     c_now constant timestamptz := clock_timestamp();
+    v_replay record;
 begin
     -- 1. Find the job's place, unless the worker has found it.
     if p_created_at is not null then
@@ -75,7 +76,18 @@ begin
         select 'log', p_found, p_offset into source, id, number;
     end if;
 
-    -- 2. Ask the worker to search the segments, or return the job with its state in every group,
+    -- 2. The mark of a held replay stands for that replay.
+    select replay.message_id as id, queen.job_number_v1(timer.deliver_at) as number
+    into v_replay
+    from queen.job_row_v1(c_group.id, id, number) as mark
+    cross join queen.job_held_replay_v1(c_group.id, id, number) as replay
+    join queen.log_timers timer on timer.queue = replay.queue and timer.timer_key = replay.timer_key
+    where source = 'log' and mark.reason = 'replayed' and timer.message_id = replay.message_id;
+    if found then
+        select 'timer', v_replay.id, v_replay.number into source, id, number;
+    end if;
+
+    -- 3. Ask the worker to search the segments, or return the job with its state in every group,
     -- its history, its result and its progress.
     if source = 'unhashed' then
         return next;

@@ -5,7 +5,8 @@
 --                 cursor has passed
 -- Returns:    how many it has changed
 -- Algorithm:  one statement reads the cursor and the dead letters, because a seek changes both.
--- Tables:     log_dlq (update, delete), log_jobs, those of job_position_v1 (read)
+-- Tables:     log_dlq (update, delete), log_jobs, those of job_position_v1 and job_held_replay_v1
+--             (read)
 -- Locks:      the dead letters FOR UPDATE SKIP LOCKED
 create or replace function queen.job_letters_settle_v1(
     p_group queen.log_groups,
@@ -40,6 +41,11 @@ begin
             where x.id = l.id
               and (x.rewound_for = p_group.id) is true
               and coalesce(j.due_at = 'infinity', l."offset" <= p.committed)
+              and not exists (
+                  select
+                  from queen.job_held_replay_v1(p_group.id, p_partition_id, l."offset") as replay
+                  where replay.ended_at is null
+              )
             for update skip locked
         ) as d
         limit p_max_rows

@@ -1,6 +1,6 @@
 -- jobs_purge_v1: one bounded step of deleting the rows of removed groups, old cancelled timers, and
 -- the rows of group 0 whose messages are gone. It also calls job_letters_sweep_v1,
--- job_attempts_purge_v1 and job_receipts_purge_v1.
+-- job_attempts_purge_v1, job_receipts_purge_v1 and flow_history_purge_v1.
 --
 -- Returns:    rows deleted
 -- Algorithm:  it steps through the groups that have rows.
@@ -72,6 +72,7 @@ begin
         v_total := v_total + v_rows;
     end loop;
     return v_total + queen.job_letters_sweep_v1(p_max_rows)
-            + queen.job_attempts_purge_v1(p_max_rows) + queen.job_receipts_purge_v1(p_max_rows);
+            + queen.job_attempts_purge_v1(p_max_rows) + queen.job_receipts_purge_v1(p_max_rows)
+            + queen.flow_history_purge_v1(p_max_rows);
 end
 $$;

@@ -7,6 +7,7 @@
 --             cooldown stays.
 --             The timer is set again if that row is locked, and as a copy for all groups if the
 --             partition is gone.
+--             A rewound job that is stored and has lost its mark was just passed by a move.
 -- Tables:     flow_jobs (update, delete), log_timers (insert), those of job_replays_open_v1
 -- Locks, in order: flow_jobs SKIP LOCKED, the cursors FOR UPDATE ascending, those of
 --             job_replays_open_v1
@@ -27,7 +28,7 @@ declare
 begin
     foreach v_timer in array p_timers loop
         select f.replayed_for, f.replay_partition_id, f.replay_offset, f.replay_created_at,
-               v_timer.hash, v_timer.blob
+               nullif(v_timer.hash, queen.flow_no_hash_v1()), v_timer.blob
         into v_replay
         from queen.flow_jobs f
         where f.message_id = v_timer.message_id;
@@ -77,6 +78,15 @@ begin
         array(
             select distinct on (r.group_id, r.partition_id, r."offset") r
             from unnest(v_replays) as r
+            where not exists (
+                      select
+                      from queen.flow_jobs f
+                      where f.partition_id = r.partition_id
+                        and f."offset" = r."offset"
+                        and (f.rewound_from is not null and f.replayed_for = r.group_id) is true
+                  )
+              or exists (select from queen.job_row_v1(r.group_id, r.partition_id, r."offset"))
+              or r."offset" < (select p.log_start from queen.log_partition_v1(r.partition_id) as p)
         ));
     return query
     select q.name, p.id, p.last_offset

@@ -7,7 +7,7 @@
 --             last position, of either kind.
 --             A resting partition is listed, so that reports see the group's activity.
 -- Tables:     log_consumers (update), log_work (insert), consumer_groups_metadata, log_groups
---             (read), those of job_letters_seek_v1 and jobs_seek_v1
+--             (read), those of job_letters_seek_v1, jobs_seek_v1 and flow_cursor_moved_v1
 -- Locks:      those of filter_positions_v1, positions_settle_v1 and jobs_seek_v1
 create or replace function queen.positions_apply_v1(
     p_positions jsonb, p_leases text[]
@@ -77,14 +77,18 @@ begin
             cross join lateral queen.log_cursor_row_v1(r.partition_id, r.consumer_group) as seen
             where c.ctid = seen.place
             returning r.queue_id, r.consumer_group, r.partition_id,
-                      c.committed < earlier.committed as back
+                      c.committed < earlier.committed as back,
+                      earlier.committed as before
         )
         select g.queue_id,
                case when x.back then g.id else 0 end as id,
                array_agg(x.partition_id) as partition_ids,
-               min(x.consumer_group) as name
+               min(x.consumer_group) as name,
+               array_agg(x.consumer_group) as names,
+               array_agg(x.before) as befores
         from moved x, queen.log_group_v1(x.queue_id, x.consumer_group) as g
         where x.back
+          or queen.job_partition_is_v1(x.partition_id)
           or (
               select true
               from queen.log_work w
@@ -94,6 +98,10 @@ begin
         group by 1, 2
     loop
         perform queen.log_work_add_v1(v_back.queue_id, v_back.id, v_back.partition_ids);
+        perform queen.flow_cursor_moved_v1(row(g.*), u.id, u.before)
+        from unnest(v_back.partition_ids, v_back.names, v_back.befores) as u (id, name, before),
+             queen.log_group_v1(v_back.queue_id, u.name) as g
+        where queen.job_partition_is_v1(u.id);
         perform queen.flow_skips_note_v1(v_back.id, v_back.name, u.id)
         from unnest(v_back.partition_ids) as u (id)
         where v_back.id <> 0;

@@ -117,10 +117,7 @@ describe('a job whose replay is held', () => {
             const flow = await heldReplay(jobHistory);
             await flow.ack(flow.next);
             await rewind(flow, 'g');
-            await flow.ack(await flow.take('a', G));
-            await flow.ack(await flow.take('b', G));
-            await flow.ack(await flow.take('b', H));
-            await flow.ack(await flow.take('a', H));
+            for (const [id, group] of [['b', G], ['b', H], ['a', H], ['a', G]]) await flow.ack(await flow.take(id, group));
             await flow.is({});
         });
     }

@@ -1,4 +1,5 @@
 // The intended differences from the latest release. README.md says how to add one.
+import { BODY_BEGIN } from '../internals/patches.mjs';
 import { ERROR_COMMITTED, ERROR_UNRESOLVABLE } from '../queen.mjs';
 import { mismatches } from './compare.mjs';
 
@@ -9,7 +10,7 @@ import { mismatches } from './compare.mjs';
  * @property {Record<string, string>} [env] settings with which the current build answers as the release did
  * @property {import('./side.mjs').Patch[]} [patches] take this one change out of the current build's SQL
  * @property {Record<string, string>} [rewords] the release's text for strings in today's answers
- * @property {(exchange: import('./lockstep.mjs').Exchange) => boolean} [ends] whether the program must end at this step
+ * @property {(exchange: import('./lockstep.mjs').Exchange, steps: import('./client.mjs').Step[]) => boolean} [ends] whether the program must end at this step
  */
 
 const ONE_TEXT = 'transaction is unresolvable, already committed, or acknowledgment is stale';
@@ -20,6 +21,12 @@ function differInStates({ step, released, current }) {
     return ['listMessages', 'showMessage'].includes(step.do) && paths.length > 0
         && paths.every((path) => /^body\..*\b(status|queueStatus|state|consumedBy)$/.test(path));
 }
+
+const JOB_STEPS = ['showJob', 'cancelJob', 'runJob', 'moveJob'];
+
+/** How often the steps may have added a message with this id. @type {(id: unknown, steps: import('./client.mjs').Step[]) => number} */
+const timesAdded = (id, steps) => steps.filter((step) => ['push', 'transaction', 'setTimers'].includes(step.do))
+    .flatMap((step) => JSON.stringify(step).split(`"id":"${id}"`).slice(1)).length;
 
 /** @type {Entry[]} */
 export const ADMITTED = [
@@ -41,5 +48,38 @@ export const ADMITTED = [
             { do: 'listMessages', queue: 'q' },
         ],
         ends: differInStates,
+    },
+    {
+        changelog: 'A cancel by id ends one job',
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs', dedupWindowSeconds: 0 } },
+            { do: 'push', items: [{ queue: 'q', id: 'a' }] },
+            { do: 'push', items: [{ queue: 'q', id: 'a' }] },
+            { do: 'cancelJob', queue: 'q', id: 'a' },
+            { do: 'showJob', queue: 'q', id: 'a' },
+        ],
+        ends: ({ step }, steps) => JOB_STEPS.includes(step.do) && timesAdded(step.id, steps) > 1,
+    },
+    {
+        changelog: 'Workers join only a group that has popped',
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs' } },
+            { do: 'push', items: [{ queue: 'q', id: 'a' }] },
+            { do: 'seek', queue: 'q', consumerGroup: 'g', toEnd: true },
+            { do: 'showJob', queue: 'q', id: 'a' },
+        ],
+        patches: [['cursor_is_absent_v1', /and not queen\.job_partition_is_v1\(p_partition\.id\)/, '']],
+    },
+    {
+        changelog: 'After a seek back, jobs wait for their flow',
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs' } },
+            { do: 'push', items: [{ queue: 'q', id: 'a', flow: { key: 'f', concurrency: 1 } }] },
+            { do: 'pop', queue: 'q', consumerGroup: 'g' },
+            { do: 'ack', consumerGroup: 'g', acks: [{ queue: 'q', id: 'a' }] },
+            { do: 'seek', queue: 'q', consumerGroup: 'g', timestamp: '-1000h' },
+            { do: 'showFlow', key: 'f' },
+        ],
+        patches: [['flow_cursor_moved_v1', BODY_BEGIN, 'begin return;']],
     },
 ];

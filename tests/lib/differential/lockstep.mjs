@@ -51,7 +51,7 @@ class Run {
     async takeAll(steps) {
         for (const step of steps) {
             const difference = await this.take(step);
-            if (this.clients[1].side.endings.some((ends) => ends(this.history.at(-1)))) return { endedByChoice: true };
+            if (this.clients[1].side.endings.some((ends) => ends(this.history.at(-1), this.steps))) return { endedByChoice: true };
             if (!difference) continue;
             if (!choseOtherPartitions(...this.clients.map(({ received }) => received))) return { difference };
             // The next steps would mean different things to the two, but the totals must still agree.

@@ -75,7 +75,7 @@ const JOB_CASES = {
     'flow held': ['by its limit', 'by a cooldown', 'by other jobs', 'by a failure', 'by a delayed step'],
     'flow released': ['with only a key', 'into a place', 'after completed', 'after ended'].flatMap((how) => [how, `${how}, later`]),
     'flow job': ['completed', 'dead', 'cancelled', 'skipped', 'cleared', 'too old', 'open after a failure', 'forgotten',
-        'still failed after its retention', 'added again', 'replayed as held'],
+        'still failed after its retention', 'added again', 'replayed as held', 'rewound after it completed', 'rewound after it failed'],
     'held job': ['run', 'cancel'],
     'job delivered': ['again', 'as a replay', 'cut by a limit', 'after it was given back'],
     'retry delivered': ['again', 'as a replay', 'in the order of replays'],

@@ -11,9 +11,11 @@ const LEFT_TO_HISTORY = { skipped: ['open'], cleared: ['open', 'cancelled'] };
 export class FlowKeys {
     /* {id, body, flow, state, dueAt, turnAt, pushed, endedAt, coolsUntil}. A released one has its log and offset, and `outcomes` by cursor.
      * A replay has `replay` until its release. A `replaced` one has failed, and a later member has its id.
-     * The states `completed`, `replaced` and `forgotten` are final, whatever happens to the job later. */
+     * The states `completed`, `replaced` and `forgotten` are final, whatever happens to the job later.
+     * A rewind adds a new member, whose `rewoundFrom` says how the job had ended. */
     members = [];
     reopened = new Set(); // the keys with released replays that the walk has yet to wait for
+    reopenedAhead = []; // {cursor, offset, id} of released jobs whose marks an empty pop may have passed
 
     constructor(queue) {
         this.queue = queue;
@@ -73,6 +75,7 @@ export class FlowKeys {
     refuseTiedReplay({ cursor, message: { offset } }) {
         const isTied = ({ flow, replay }) => flow.after && replay?.offset === offset && replay.cursor !== cursor && replay.cursor.log === cursor.log;
         if (this.inState('held').some(isTied)) throw new Unspecified('two held replays with the same turn');
+        if (this.rewinds.some(({ replay }) => replay.offset === offset && replay.cursor.log === cursor.log)) throw new Unspecified('a replay of a job that is held since a rewind');
     }
 
     /* Makes the replay of a dead letter a held member, if its job waits for a key. row: what the release gives the group. */
@@ -91,12 +94,56 @@ export class FlowKeys {
         return true;
     }
 
+    /* The rewound jobs that wait for their keys. */
+    get rewinds() {
+        return this.inState('held').filter(({ rewoundFrom }) => rewoundFrom);
+    }
+
+    holdsRewind(cursor, offset) {
+        return this.rewinds.some(({ replay }) => replay.cursor === cursor && replay.offset === offset);
+    }
+
+    /* After a job cursor has moved from `before`. Returns the offsets of the rewound jobs that it has passed. */
+    followMove(cursor, before) {
+        const passed = this.rewinds.filter(({ replay }) => replay.cursor === cursor && replay.offset < cursor.head);
+        this.#deleteHeld(passed);
+        for (const { replay } of passed) cursor.rows.all.delete(replay.offset);
+        if (passed.length > 0) this.queue.saw('flow job: rewound, and passed again');
+        for (let offset = cursor.head; offset < before; offset++) {
+            const ended = this.members.findLast((member) => member.log === cursor.log && member.offset === offset);
+            if (ended && ended.state !== 'open' && !cursor.rows.all.has(offset)) this.#rewind(cursor, ended);
+        }
+        return passed.map(({ replay }) => replay.offset);
+    }
+
+    #rewind(cursor, ended) {
+        const { queue } = this, { id, body, flow, log, offset, turnAt, pushed, outcomes } = ended;
+        const rewoundFrom = ended.state === 'failed' ? 'failed' : 'completed', member = { id, body, flow, dueAt: queue.now, turnAt, pushed, outcomes, rewoundFrom };
+        if (hasOnlyKey(ended)) {
+            if (rewoundFrom === 'completed') this.members.push({ ...member, state: 'open', log, offset });
+            return;
+        }
+        this.members.push({ ...member, state: 'held', replay: { cursor, offset, dead: ended }, ...!flow.after && { turnAt: queue.now, pushed: queue.nextEvent() } });
+        cursor.rows.add(offset, { dueAt: Infinity });
+        if (rewoundFrom === 'failed') ended.isReplaced = [...outcomes].every(([other, outcome]) => other === cursor || outcome === 'completed');
+        queue.saw(`flow job: rewound after it ${rewoundFrom}`);
+    }
+
+    /* A job that was rewound after its completion does not fail. */
+    clear() {
+        this.#deleteHeld(this.rewinds.filter(({ rewoundFrom }) => rewoundFrom === 'completed'));
+        this.drop(this.held);
+    }
+
     /* The replays that have not been released go with their group, and the failures that they replaced count again. */
     deleteReplays(cursor) {
-        const deleted = this.members.filter(({ replay }) => replay?.cursor === cursor);
+        this.#deleteHeld(this.members.filter(({ replay }) => replay?.cursor === cursor));
+    }
+
+    #deleteHeld(deleted) {
         this.members = this.members.filter((member) => !deleted.includes(member));
-        for (const { replay: { dead } } of deleted) {
-            if (this.members.some(({ replay }) => replay?.dead === dead)) continue;
+        for (const { replay: { dead }, rewoundFrom } of deleted) {
+            if (rewoundFrom === 'completed' || this.members.some(({ replay }) => replay?.dead === dead)) continue;
             dead.isReplaced = false;
             if (dead.state === 'replaced' && !this.#at(dead.log, dead.offset)) dead.state = 'failed';
         }
@@ -130,6 +177,7 @@ export class FlowKeys {
         member.outcomes = (earlier ?? dead).outcomes; // the job may have ended in another group while its replay was held
         if (earlier) Object.assign(earlier, { state: 'replaced', coolsUntil: earlier.state === 'open' ? 0 : earlier.coolsUntil });
         rows.add(offset, { ...row, dueAt: now, copiedAt: now });
+        if (offset >= rows.cursor.head) this.reopenedAhead.push({ cursor: rows.cursor, offset, id: member.id });
         Object.assign(member, { log, offset, replay: null });
         this.reopened.add(member.flow.key);
         this.observe();
@@ -150,10 +198,11 @@ export class FlowKeys {
         for (const member of this.inState('failed').filter(({ isReplaced }) => isReplaced)) member.state = 'replaced';
     }
 
-    static #outcome({ offset, outcomes }, cursor, removedBy) {
+    static #outcome({ offset, outcomes, rewoundFrom }, cursor, removedBy) {
         const state = stateOf(cursor, offset), before = outcomes.get(cursor) ?? 'open';
         if (OPEN_STATES.includes(state)) return 'open';
         if (state === 'dead') return 'dead';
+        if (rewoundFrom === 'completed' && !cursor.rows.all.has(offset) && !cursor.rows.dropped.has(offset)) return 'completed';
         if (state === 'cancelled' || cursor.rows.dropped.has(offset)) return 'cancelled';
         if (outcomes.size > 0 && !outcomes.has(cursor) && offset < cursor.log.start) return 'completed'; // the group came after the deletion
         const wasRewound = cursor.log === cursor.queue.jobs && cursor.rows.history.findLast((entry) => entry.offset === offset)?.outcome === 'completed';

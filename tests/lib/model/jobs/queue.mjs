@@ -67,7 +67,8 @@ export class JobQueueModel extends QueueModel {
     /* targetOf: a cursor's new position; null for the end, which leaves the group nothing to do. outcome: of the jobs of flows that it passes. */
     seek(cursors, targetOf, outcome = 'skipped') {
         // In another group too: the model does not open the replaced job again.
-        if (this.keys.held.some(({ replay }) => cursors.some(({ log }) => log === replay?.cursor.log))) throw new Unspecified('a seek while a replay is held');
+        const isAffected = ({ replay, rewoundFrom }) => cursors.some((cursor) => cursor.log === replay?.cursor.log && !(rewoundFrom && cursor === replay.cursor));
+        if (this.keys.held.some(isAffected)) throw new Unspecified('a seek while a replay is held');
         if (targetOf && cursors.some(({ rows, head }) => rows.all.has(head))) throw new Unspecified('a row that an empty pop may have passed');
         for (const cursor of cursors) {
             const next = targetOf?.(cursor) ?? cursor.log.end;
@@ -76,7 +77,11 @@ export class JobQueueModel extends QueueModel {
             if (cursor.rows.remove(targetOf ? returns : ({ dueAt }) => dueAt !== Infinity) > 0) this.saw('seek: rows deleted');
             if (cursor.rows.all.size > 0) this.saw('seek: rows kept');
             for (const offset of cursor.rows.dropped.keys()) if (offset >= next) cursor.rows.dropped.delete(offset);
+            const before = cursor.next;
             cursor.moveTo(next);
+            const passed = cursor instanceof JobCursor ? this.keys.followMove(cursor, before) : [];
+            this.deadLetters.letters = this.deadLetters.letters.map((letter) => (
+                letter.cursor === cursor && passed.includes(letter.message.offset) ? { ...letter, rewound: false } : letter));
             Object.assign(cursor.rows, { lastTurn: null, paidUpTo: 0 });
             cursor.overtaken = 0;
         }
@@ -101,7 +106,7 @@ export class JobQueueModel extends QueueModel {
         this.deadLetters.letters = this.deadLetters.letters.flatMap((letter) => {
             const { cursor, message: { offset }, rewound } = letter, row = cursor.rows.all.get(offset);
             if (!rewound || (acked && (acked.cursor !== cursor || acked.offset !== offset))) return [letter];
-            if (row ? row.dueAt !== Infinity : offset >= cursor.head) return [letter];
+            if (this.keys.holdsRewind(cursor, offset) || (row ? row.dueAt !== Infinity : offset >= cursor.head)) return [letter];
             if ((!acked || acked.bySeek) && !row && offset < cursor.log.start) return [{ ...letter, rewound: false }];
             this.saw('seek: dead job ended');
             return [];
@@ -130,7 +135,7 @@ export class JobQueueModel extends QueueModel {
             rows.dropped.clear();
         }
         for (const entry of cursors.flatMap(({ rows }) => rows.history)) entry.cleared = true;
-        if (logs.includes(this.jobs)) this.keys.drop(this.keys.held);
+        if (logs.includes(this.jobs)) this.keys.clear();
         this.keys.observe('cleared');
         this.seek(cursors, null);
     }

@@ -40,6 +40,15 @@ export function storeReleased({ model }, messages) {
     model.push(messages);
 }
 
+/* A rewound job gets a row if its cursor has passed its mark, and otherwise comes like a new one. Only a row has a runAt. */
+async function followMarks(t) {
+    for (const { cursor, offset, id } of t.model.keys.reopenedAhead.splice(0)) {
+        const { runAt, state } = await t.call('GET', `/jobs/${t.queue}/${id}?consumerGroup=${cursor.group}&offset=${offset}`);
+        if (state === 'ready' && runAt) cursor.next = Math.max(cursor.next, offset + 1);
+        else cursor.rows.all.delete(offset);
+    }
+}
+
 /* The model says which jobs are released. The server chooses their segments, and the order among keys.
  * delayed: a plain delayed push that it has stored in the same partition meanwhile. */
 export async function followReleases(t, delayed) {
@@ -47,6 +56,7 @@ export async function followReleases(t, delayed) {
     for (const key of new Set(model.keys.members.map(({ flow }) => flow.key))) {
         if (model.keys.reopened.delete(key) || !isDeepStrictEqual(walk.shownKeys.get(key), expectedOf(t, key))) open.push(...await awaitKey(t, key));
     }
+    await followMarks(t);
     const jobOf = ({ id }) => open.find(({ transactionId }) => transactionId === id);
     const stored = Array.from({ length: released.length + (delayed ? 1 : 0) }, (_, i) => released.find((member) => jobOf(member).offset === end + i) ?? delayed);
     if (released.length > 0) {

@@ -73,6 +73,7 @@ export async function clear(t) {
 export async function removeGroup(t) {
     const flow = t.random.pick(t.model.flows);
     if (t.model.keys.dependsOnHistory) throw new Unspecified('a flow job whose completion in one group may have no record');
+    if (t.model.keys.rewinds.some(({ replay }) => replay.cursor.flow !== flow)) throw new Unspecified("a new group beside another's rewound job");
     t.expect(`remove ${flow.group}`, (await t.request('DELETE', groupPath(t, flow.group))).status, 200);
     t.model.removeGroup(flow);
     await followReleases(t);
