@@ -96,7 +96,7 @@ struct pg_job {
         PG_JOB_RUNNING,
         PG_JOB_DROPPED
     } state;
-    bool hasty;     /* this try waits 10 ms for a lock */
+    bool hasty;  /* this try waits 10 ms for a lock */
     int replans; /* how often it has met an outdated prepared statement */
     struct pg_lane *lane;
     struct loop_timer timer; /* while deferred, queued or running */

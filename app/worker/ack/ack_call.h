@@ -41,7 +41,7 @@ struct ack_call {
     /* Set by the call. */
     enum ack_outcome outcome;
     struct slice needs_key; /* a queue that has refused a result (key_guard.h); p NULL = none */
-    bool freed; /* a partition, or a place under maxConcurrency, is free now */
+    bool freed;             /* a partition, or a place under maxConcurrency, is free now */
 
     /* Private. */
     struct ack_group *groups;
