@@ -413,7 +413,7 @@ start() {
     wait $!
     [ -z "$serving" ] || await_database
     # A newer schema may still serve this release, so that hosts can be upgraded one by one.
-    remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo" "$RUN/listening"
+    remove "$RUN/log/migrate.log" "$RUN/scale" "$RUN/timers.fifo" "$RUN/keeper-ready" "$RUN/listening"
     if ! as_user "$RUN/bin/queenctl.program" migrate --allow-newer 2>&1 | as_user tee "$RUN/log/migrate.log" |
         sed -un '/the migration waits/p' >&2; then
         cat "$RUN/log/migrate.log" >&2
@@ -436,6 +436,7 @@ start() {
         show_logs
         die "not healthy within 60 s"
     fi
+    within 5 test -e "$RUN/keeper-ready" || true # until then, even a single host spools no ordered push
     trap 'stopping=yes' INT TERM HUP
     trap - EXIT
     remove "$RUN/$RESTART_MARKER"

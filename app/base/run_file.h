@@ -9,6 +9,8 @@
 #define RUN_FILE_DRAINING "draining"
 /* Exists once a balancer has sent a request. The scripts then drain before they stop the host. */
 #define RUN_FILE_BALANCED "balanced"
+/* Exists once the keeper has tried to look for other hosts. queen up waits for it. */
+#define RUN_FILE_KEEPER_READY "keeper-ready"
 /* Where the workers listen: a path, or ADDRESS:PORT. */
 #define RUN_FILE_LISTENING "listening"
 /* Exists if the last worker that started required tokens. It outlasts a stop. */

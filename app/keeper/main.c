@@ -3,6 +3,7 @@
  * reclaiming slots of dead processes. One per instance. */
 #include "base/logger.h"
 #include "base/program.h"
+#include "base/run_file.h"
 #include "base/signals.h"
 #include "base/table.h"
 #include "keeper/blocks.h"
@@ -114,8 +115,11 @@ static bool keeper_start(struct keeper *k, struct err *err)
     return true;
 }
 
-static void keeper_ready(void)
+static void keeper_ready(const struct keeper *k)
 {
+    struct err err;
+    if (!run_file_write(&k->settings, RUN_FILE_KEEPER_READY, "", &err))
+        logger_warn("keeper", "cannot note that it is ready: %s", err.text);
     logger_info("keeper", "ready");
     program_ready();
 }

@@ -29,7 +29,7 @@ struct peers {
     uint64_t reached_ms; /* since when no look has failed */
     bool cannot_note;    /* that was logged */
     struct loop_timer first_look;
-    void (*looked)(void);
+    void (*looked)(const struct keeper *keeper);
 };
 
 PG_STATEMENT(look_statement, "host_has_peers", "select queen.host_has_peers_v1($1, $2, $3)",
@@ -76,7 +76,8 @@ static void peers_conclude(struct peers *peers, const PGresult *r, uint64_t now)
 
 static void first_look_end(struct loop_timer *timer)
 {
-    TABLE_OWNER(timer, struct peers, first_look)->looked();
+    const struct peers *peers = TABLE_OWNER(timer, struct peers, first_look);
+    peers->looked(peers->keeper);
 }
 
 static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
@@ -93,7 +94,8 @@ static uint64_t look_done(struct pg_job *job, const struct pg_outcome *outcome)
     return LOOK_MS;
 }
 
-struct peers *peers_new(struct keeper *keeper, const struct metrics *metrics, void (*looked)(void))
+struct peers *peers_new(struct keeper *keeper, const struct metrics *metrics,
+                        void (*looked)(const struct keeper *keeper))
 {
     static const struct pg_step step = {&look_statement, look_build, look_done,
                                         "cannot look for other hosts"};

@@ -11,7 +11,8 @@ struct peers;
 /* metrics is borrowed. Its reports are what the hosts see of each other.
  * looked() runs once: after the first look, or after two seconds if the database does not answer.
  * From then on, a host that is alone can spool every push. */
-struct peers *peers_new(struct keeper *keeper, const struct metrics *metrics, void (*looked)(void));
+struct peers *peers_new(struct keeper *keeper, const struct metrics *metrics,
+                        void (*looked)(const struct keeper *keeper));
 /* After the lane is gone. */
 void peers_free(struct peers *peers);
 
