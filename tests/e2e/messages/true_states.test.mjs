@@ -36,6 +36,22 @@ describe('the state of a message', () => {
         assert.deepEqual([status, busStatus], ['skipped', { consumedBy: 0, totalGroups: 2 }]);
     });
 
+    it('is not ready in the list of jobs once it is set aside', async () => {
+        const queue = unique(), ids = ['a', 'b', 'c'];
+        await c.queen.configure(queue, { leaseScope: 'message' });
+        await c.queen.pushItems(ids.map((transactionId) => ({ queue, partition: 'p', transactionId, payload: 1 })));
+        const batch = await c.queen.take(queue, ids, group('g'));
+        await batch.ack([['b', 'failed', 'no']]);
+        assert.equal((await c.queen.post(`/api/v1/messages/${batch.partitionId}/b/dlq`, { consumerGroup: 'g' })).status, 200);
+        async function shown() {
+            const { jobs, counts: { ready, dead, completed } } = (await c.queen.get(`/api/v1/jobs/${queue}`)).json;
+            return [jobs.map(({ transactionId, state, reason }) => `${transactionId} ${reason ?? state}`), { ready, dead, completed }];
+        }
+        assert.deepEqual(await shown(), [['a ready', 'c ready', 'b dead'], { ready: 2, dead: 1, completed: 0 }]);
+        await c.queen.request('DELETE', `/api/v1/dlq${query({ queue })}`);
+        assert.deepEqual(await shown(), [['a ready', 'c ready', 'b skipped'], { ready: 2, dead: 0, completed: 1 }]);
+    });
+
     const stateOf = async (partitionId, transactionId) => (await detail({ partitionId, transactionId })).json.consumerGroups.map(({ consumed, state }) => state ?? consumed)[0];
     const purge = (queue) => c.queen.request('DELETE', `/api/v1/dlq${query({ queue })}`);
     const rewind = (queue) => c.queen.post(`/api/v1/consumer-groups/g/queues/${queue}/seek`, { timestamp: '2020-01-01T00:00:00Z' });
