@@ -29,6 +29,7 @@ struct bench {
     const char *prefix; /* of queue names: unique per run */
     int connections, batch, messages, queues, partitions, seconds;
     int jobs;        /* 1: pushes go to Default, and a pop takes a partition for each message */
+    int crossing;    /* 1: every second consumer acks at the host where it has not popped */
     int spread;      /* partitions that the messages of one push go to */
     int windows;     /* of `seconds` each, one after the other */
     int timeout_ms;  /* after which a client of flood gives up */
@@ -96,5 +97,18 @@ extern const struct scenario scenario_get, scenario_push, scenario_cycle, scenar
     scenario_next, scenario_lease, scenario_ack, scenario_wake, scenario_each, scenario_last,
     scenario_remote, scenario_step, scenario_step_kv, scenario_renew, scenario_kv, scenario_flood,
     scenario_sqs_send, scenario_sqs_drain;
+
+/* The host of client `i`. They are divided in halves: odd and even would never share a partition.
+ */
+static inline const struct sockaddr_in *bench_host(const struct bench *b, int i, int count)
+{
+    return 2 * i < count ? &b->address : &b->second_address;
+}
+
+/* Where consumer `i` sends its acks. */
+static inline const struct sockaddr_in *bench_ack_host(const struct bench *b, int i, int count)
+{
+    return bench_host(b, b->crossing && i % 2 == 1 ? count - 1 - i : i, count);
+}
 
 #endif

@@ -18,7 +18,8 @@ static const struct scenario *const scenarios[] = {
 {
     fprintf(stderr, "usage: loadgen --scenario NAME [options]\n"
                     "  --port N          nginx on 127.0.0.1 (6632)\n" OPTIONS_HELP
-                    "  --second-port N   another host, for half of the producers and for remote\n"
+                    "  --second-port N   another host, for half of the clients and for remote\n"
+                    "  --crossing 1      half of the consumers ack at their other host\n"
                     "  --token T         bearer token of every request\n"
                     "  --tenant UUID     X-Queen-Tenant of every request\n"
                     "  --headers LINES   more headers of every request, each with its CRLF\n"

@@ -78,6 +78,7 @@ static void options_parse(struct options *o, int argc, char **argv, void (*usage
         {"queues", OPTION_INT, &b->queues},
         {"partitions", OPTION_INT, &b->partitions},
         {"spread", OPTION_INT, &b->spread},
+        {"crossing", OPTION_INT, &b->crossing},
         {"jobs", OPTION_INT, &b->jobs},
         {"rate", OPTION_REAL, &b->rate},
         {"seconds", OPTION_INT, &b->seconds},

@@ -22,6 +22,7 @@ import { plans } from './plans.mjs';
 import { previous } from './previous.mjs';
 import { queenMq } from './queen_mq.mjs';
 import { readers } from './readers.mjs';
+import { scaling } from './scaling.mjs';
 import * as scenarios from './scenarios.mjs';
 import { security } from './security.mjs';
 import { sustained } from './soak.mjs';
@@ -68,6 +69,7 @@ export const PARTS = {
   previous,
   'queen-mq': queenMq,
   readers,
+  scaling,
   statements,
   waits,
   ...jobRows,

@@ -143,8 +143,12 @@ static void consumers_start(struct bench *b, int (*settle)(struct consumer *))
         struct consumer *c = mem_alloc(sizeof *c);
         *c = (struct consumer){.b = b, .settle = settle, .step = STEP_ACK};
         bench_pop_target(b, &c->target, i % b->queues, true);
-        client_init(&c->pops, b->loop, &b->address, pop_answered, c);
-        client_init(&c->acks, b->loop, &b->second_address, ack_answered, c);
+        bool is_remote = settle == settle_remote;
+        client_init(&c->pops, b->loop, is_remote ? &b->address : bench_host(b, i, b->connections),
+                    pop_answered, c);
+        client_init(&c->acks, b->loop,
+                    is_remote ? &b->second_address : bench_ack_host(b, i, b->connections),
+                    ack_answered, c);
         consumer_continue(c);
     }
 }

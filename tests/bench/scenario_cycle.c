@@ -8,7 +8,8 @@
 #include <string.h>
 
 struct consumer {
-    struct client client;
+    struct client client, elsewhere;
+    struct client *acks; /* one of those */
     struct bench *b;
     int queue, popped;
     bool acking, with_next;
@@ -33,7 +34,7 @@ static bool consumer_ack(struct consumer *c, struct slice answer)
     if (c->with_next)
         bench_ack_add_next(c->b, &c->body, c->queue);
     c->acking = true;
-    client_send(&c->client, "POST", SLICE_LITERAL("/api/v1/ack/batch"), buf_slice(&c->body), 0);
+    client_send(c->acks, "POST", SLICE_LITERAL("/api/v1/ack/batch"), buf_slice(&c->body), 0);
     return true;
 }
 
@@ -53,7 +54,7 @@ static void ack_answered(struct consumer *c, int status, struct slice answer)
     struct bench *b = c->b;
     bool acked = bench_acked(b, status, answer);
     if (acked)
-        bench_done(b, STEP_ACK, c->client.started_us, (uint64_t)c->popped);
+        bench_done(b, STEP_ACK, c->acks->started_us, (uint64_t)c->popped);
     if (b->expect > 0 && b->total[STEP_ACK] >= b->expect)
         window_close(b->window);
     if (b->stopping)
@@ -82,7 +83,10 @@ static void consumers_start(struct bench *b, int count, bool with_next)
         c->queue = i % b->queues;
         c->with_next = with_next;
         bench_pop_target(b, &c->target, c->queue, true);
-        client_init(&c->client, b->loop, &b->address, consumer_answered, c);
+        client_init(&c->client, b->loop, bench_host(b, i, count), consumer_answered, c);
+        client_init(&c->elsewhere, b->loop, bench_ack_host(b, i, count), consumer_answered, c);
+        c->acks =
+            bench_ack_host(b, i, count) == bench_host(b, i, count) ? &c->client : &c->elsewhere;
         consumer_pop(c);
     }
 }

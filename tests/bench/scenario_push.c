@@ -53,9 +53,7 @@ void pushers_start(struct bench *b, int count)
         struct pusher *p = mem_zalloc(sizeof *p);
         p->b = b;
         p->number = i;
-        /* Halves, not odd and even: those would never share a partition. */
-        client_init(&p->client, b->loop, 2 * i < count ? &b->address : &b->second_address,
-                    pusher_answered, p);
+        client_init(&p->client, b->loop, bench_host(b, i, count), pusher_answered, p);
         p->pace = (struct pace){.send = pusher_send, .owner = p};
         pace_start(&p->pace, b, i, count);
     }
