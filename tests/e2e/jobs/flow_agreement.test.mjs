@@ -180,8 +180,10 @@ describe('an undelayed job of a flow deduplicates like a plain one', { concurren
         await f.ack(await f.take('b'));
         await f.take('a');
         assert.deepEqual([await listed(f, 'held'), await stateOf(f, 'b')], ['bb', 'held']);
-        await f.jobs.cancel('b');
-        assert.equal(await listed(f, 'held'), '');
+        for (const left of ['b', '']) {
+            await f.jobs.cancel('b');
+            assert.equal(await listed(f, 'held'), left);
+        }
     });
 
     it('after a cancel or a clear', async () => {
