@@ -124,7 +124,7 @@ export class FlowKeys {
             return;
         }
         this.members.push({ ...member, state: 'held', replay: { cursor, offset, dead: ended }, ...!flow.after && { turnAt: queue.now, pushed: queue.nextEvent() } });
-        cursor.rows.add(offset, { dueAt: Infinity });
+        cursor.rows.add(offset, { dueAt: Infinity, isMark: true });
         if (rewoundFrom === 'failed') ended.isReplaced = [...outcomes].every(([other, outcome]) => other === cursor || outcome === 'completed');
         queue.saw(`flow job: rewound after it ${rewoundFrom}`);
     }

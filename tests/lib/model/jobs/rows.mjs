@@ -188,7 +188,8 @@ export class Rows {
     /* lease: the one that the ack names, or null. Returns the ack's result. */
     ack(lease, mark) {
         const row = this.all.get(mark.offset);
-        if (!row) return this.#ackWithoutRow(lease, mark);
+        if (row?.isMark && mark.offset >= this.cursor.next) throw new Unspecified('an ack of a rewound job that an empty pop may have passed');
+        if (!row || row.isMark) return this.#ackWithoutRow(lease, mark);
         if (row.id !== mark.id) return { error: ERROR_UNRESOLVABLE };
         if (row.stopped) return { error: ERROR_LEASE };
         if (!lease && row.dueAt === Infinity) return { success: true };

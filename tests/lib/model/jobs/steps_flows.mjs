@@ -115,6 +115,18 @@ export async function advanceFlow(t) {
     }
 }
 
+/* Moves a group back to a job that has ended, which the other seeks seldom do. */
+export async function rewindFlow(t) {
+    const { model, random } = t, cursor = random.pick(model.cursorsOn(model.jobs));
+    const isBehind = ({ log, offset }) => log === cursor.log && offset >= log.start && offset < cursor.next;
+    const member = random.pick(model.keys.members.filter((one) => one.state !== 'open' && isBehind(one)));
+    if (!member || !takesFlows(t)) return false;
+    model.position(cursor, member.offset, null);
+    model.ledger.forgive();
+    const positions = [{ queue: t.queue, partition: 'Default', consumerGroup: cursor.group, offset: member.offset }];
+    t.expect(`rewind ${cursor.name} to ${member.id}@${member.offset}`, (await t.call('POST', '/transaction', { positions })).success, true);
+}
+
 /* A run releases the job, also above its limit or before its condition. */
 export async function actOnHeld(t) {
     const { keys } = t.model, member = t.random.pick(keys.inState('held').filter(({ replay }) => !replay)), action = t.random.pick(['run', 'cancel']);

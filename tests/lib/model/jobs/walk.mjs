@@ -28,7 +28,7 @@ export const JOB_WEIGHTS = {
     reuseId: 10, pushFromSql: 2, runDead: 4, pauseQueue: 1, pauseGroup: 2, resume: 20, wakePoll: 14, lookUp: 30, listStates: 8,
     configureGroup: 8, limitGroup: 4,
 };
-export const FLOW_KEY_WEIGHTS = { pushFlow: 45, repeatFlow: 6, addAgain: 6, addWithAck: 12, advanceFlow: 30, actOnHeld: 8, moveHeld: 3, listHeld: 8, showFlow: 8 };
+export const FLOW_KEY_WEIGHTS = { pushFlow: 45, repeatFlow: 6, addAgain: 6, addWithAck: 12, advanceFlow: 30, rewindFlow: 12, actOnHeld: 8, moveHeld: 3, listHeld: 8, showFlow: 8 };
 const STEPS = { ...consume, ...flows, ...history, ...operate, ...produce, ...routes, ...rules, ...unique, limitGroup, pauseGroup, pauseQueue, resume };
 const REMOVING_STEPS = ['cancel', 'actOnRetries', 'seek', 'position', 'clear'];
 const STEPS_IN_ROUND = 30;
