@@ -41,6 +41,11 @@ export const ADMITTED = [
         rewords: { [ERROR_COMMITTED]: ONE_TEXT, [ERROR_UNRESOLVABLE]: ONE_TEXT },
     },
     {
+        changelog: 'A delayed push is now stored',
+        example: [{ do: 'push', items: ['a', 'b'].map((partition) => ({ queue: 'q', partition, id: 'a', delaySeconds: 1800 })) }],
+        ends: ({ released }) => JSON.stringify(released).includes('is the key of a waiting timer'),
+    },
+    {
         changelog: "A message's `status` now agrees",
         example: [
             { do: 'push', items: [{ queue: 'q', id: 'a' }] },
