@@ -36,6 +36,7 @@ const views = (twin) => [
 ];
 
 const WITHOUT_GROUP = {
+    'It lists the grants of a token, which these instances do not have.': ['grants'],
     'It needs a job queue, which has no filtered groups.': ['job', 'flow'],
     'It shows no queue.': ['kv', 'namespace', 'blocks', 'system'],
 };
