@@ -1040,7 +1040,7 @@ paths:
         - `from` has an `offset`, and either `partitionId` or `queue` and `partition`. Both partitions default to `Default`. `consumerGroup` is allowed, but offsets are the same for every group.
         - The link's `headers` replace those of the same name. An encrypted message stays encrypted.
         - If the target partition stores that message within its dedup window, the result has `duplicate: true`. Unlike with a push, the transaction still commits.
-        - If another message there has its `transactionId`, or a deleted one had it, the copy gets `ID~MESSAGEID`, as in a reading queue. So does a stream's sink that links.
+        - If another message there has its `transactionId`, or a deleted one had it, the copy gets `ID~MESSAGEID`, as in a reading queue. So does a stream's sink that links, unless it has a `transactionId` of its own.
         - The transaction is rolled back with `source_gone` if there is no such message that the caller may see, and with `source_mismatch` if it has another `transactionId`.
 
         ## Positions

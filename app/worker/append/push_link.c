@@ -20,6 +20,23 @@ void push_links_add(struct push_links *links, struct push_item *item, size_t ind
     links->count++;
 }
 
+/* Stands for the id of a source that is gone, so that a repeat of the link has the same one. */
+static struct uuid link_id_of_place(const struct push_link *link)
+{
+    struct buf place = {0};
+    struct uuid id;
+    buf_put(&place, link->partition_id.bytes, sizeof link->partition_id.bytes);
+    buf_printf(&place, "%lld %zu ", (long long)link->offset, link->queue.n);
+    buf_put_slice(&place, link->queue);
+    buf_put_slice(&place, link->partition);
+    struct txn_hash hash = txn_hash_of(buf_slice(&place));
+    buf_free(&place);
+    memcpy(id.bytes, hash.bytes, sizeof id.bytes);
+    id.bytes[6] = (uint8_t)(0x80U | (id.bytes[6] & 0x0fU)); /* version 8 */
+    id.bytes[8] = (uint8_t)(0x80U | (id.bytes[8] & 0x3fU));
+    return id;
+}
+
 /* source: NULL if it is missing, which only a link with a payload allows. */
 static void link_complete(struct push_links *links, struct push_link *link,
                           const struct frame *source)
@@ -30,15 +47,17 @@ static void link_complete(struct push_links *links, struct push_link *link,
     struct err err;
     if (source != NULL)
         payload_open(source, &copy);
+    struct slice source_id =
+        source != NULL ? arena_copy(arena, source->transaction_id) : link->transaction_id;
+    if (message->transaction_id.n == 0)
+        message->transaction_id = source_id;
+    bool has_source_id = source_id.n > 0 && slice_equal(message->transaction_id, source_id);
     if (source != NULL && !link->keeps_id)
         message->id = source->message_id;
-    if (message->transaction_id.n == 0)
-        message->transaction_id =
-            source != NULL ? arena_copy(arena, source->transaction_id) : link->transaction_id;
-    if (source != NULL && !link->keeps_id &&
-        slice_equal(message->transaction_id, source->transaction_id) &&
-        !copy_id_is_extended(message->transaction_id, &message->id))
-        link->plain_id = message->transaction_id;
+    else if (has_source_id && !link->keeps_id)
+        message->id = link_id_of_place(link);
+    if (has_source_id && !copy_id_is_extended(source_id, &message->id))
+        link->plain_id = source_id;
     if (link->payload.n > 0)
         copy.content = link->payload;
     copy.attributes.producer = link->attributes.producer; /* nobody writes under another's name */

@@ -1,5 +1,6 @@
 // A link whose transactionId the target partition already has.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { purgeHashes } from '../../lib/internals/txns.mjs';
 import { unique, useQueen } from '../../lib/queen.mjs';
@@ -60,6 +61,20 @@ describe('a link whose id is taken', { concurrency: true }, () => {
         await purgeHashes(c.instance, target);
         assert.equal((await append('b', 0)).status, 409);
         assert.equal((await append('a', 0)).json.results[0].duplicate, true);
+    });
+
+    it('is stored once by a sink whose source is gone, or that names its message id', async () => {
+        const { source } = await orders('a'), target = unique();
+        await pushEvents(c.queen, target, [['paid', { order: 'pushed' }]]);
+        const [{ partitionId }] = await drain(c.queen, source);
+        const query = await c.queen.post('/streams/v1/queries', { name: source, source_queue: source, config_hash: 'h' });
+        const sink = (order, offset, more) => ({ queue: target, payload: { order }, link: { offset, transactionId: 'paid' }, ...more });
+        const sinks = [sink('gone', 7), sink('gone too', 8), sink('named', 0, { messageId: randomUUID() })];
+        for (const status of ['queued', 'duplicate']) {
+            const answer = await c.queen.post('/streams/v1/cycle', { query_id: query.json.query_id, partition_id: partitionId, consumer_group: 'g', push_items: sinks });
+            assert.deepEqual(answer.json.push_results.map((one) => one.status), Array(3).fill(status));
+        }
+        assert.deepEqual(await copies(target), ['pushed', 'gone', 'gone too', 'named']);
     });
 
     it('is stored once by a stream cycle, unless the sink has an id of its own', async () => {
