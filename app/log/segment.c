@@ -360,6 +360,23 @@ bool segment_read_frame(struct segment_unpacker *u, struct slice blob, int64_t i
     return index >= 0 || err_set(err, "a segment has no frame %lld", (long long)index);
 }
 
+/* A fire of timers joins one zstd frame for each message, and log_segment_timers_v1 takes them
+ * apart again. Returns such a blob without its first `count` messages, or nothing for another. */
+static struct slice segment_joined_rest(struct slice blob, int64_t count, int64_t messages)
+{
+    struct slice rest = {0};
+    int64_t seen = 0;
+    while (blob.n > 0) {
+        size_t size = ZSTD_findFrameCompressedSize(blob.p, blob.n);
+        if (ZSTD_isError(size))
+            return (struct slice){0};
+        if (ZSTD_getFrameContentSize(blob.p, size) > 0 && seen++ == count)
+            rest = blob;
+        blob = (struct slice){blob.p + size, blob.n - size};
+    }
+    return seen == messages ? rest : (struct slice){0};
+}
+
 bool segment_split(struct segment_packer *p, struct segment_unpacker *u, struct slice blob,
                    int64_t count, struct buf *head, struct buf *rest, struct err *err)
 {
@@ -374,11 +391,16 @@ bool segment_split(struct segment_packer *p, struct segment_unpacker *u, struct 
         frame_append(&ids, &(struct frame){.message_id = frame.message_id,
                                            .transaction_id = frame.transaction_id});
     struct slice kept = {it.frames.p + it.at, it.frames.n - it.at};
-    while (segment_next(&it, &frame))
+    int64_t messages = read;
+    for (; segment_next(&it, &frame); messages++)
         encrypted = encrypted || cipher_is_envelope(frame.payload);
     bool is_whole = read == count && it.at == it.frames.n;
-    if (is_whole) {
+    struct slice joined = segment_joined_rest(blob, count, messages);
+    if (is_whole)
         segment_pack(p, buf_slice(&ids), head);
+    if (is_whole && joined.n > 0) {
+        buf_put_slice(rest, joined);
+    } else if (is_whole) {
         if (kept.n > 0)
             segment_pack(p, kept, rest);
         if (encrypted)

@@ -71,7 +71,7 @@ begin
         continue when (cardinality(v_blobs) = v_segment.end_offset - v_segment.base_offset + 1
                        and v_job."offset" <= v_segment.end_offset) is not true;
 
-        -- 4. The copy is held as a replay for this group. An `after` job keeps its turn.
+        -- 4. The copy is held as a replay for this group. It keeps the job's turn.
         insert into queen.log_timers (
             queue, timer_key, partition, deliver_at, visible_at, txn, message_id, hash, blob,
             created_at, updated_at, push_digest, in_flow, reopens, is_job)
@@ -84,14 +84,11 @@ begin
             message_id, key, state, kind, due_at, deliver_at, concurrency, cooldown_seconds, after,
             queue, timer_key, job_id, replayed_for, unfinished_in, replay_partition_id,
             replay_offset, replay_created_at, turn_id, rewound_from)
-        values (v_id, v_job.key, 'held', v_job.kind,
-                case when v_job.after is null then v_at else v_job.due_at end,
+        values (v_id, v_job.key, 'held', v_job.kind, v_job.due_at,
                 case when v_job.after is not null then v_at end,
                 v_job.concurrency, v_job.cooldown_seconds, v_job.after, c_queue, v_id,
                 v_job.job_id, p_group.id, v_job.unfinished_in, p_partition_id, v_job."offset",
-                v_segment.created_at,
-                case when v_job.after is not null then v_job.turn_id end,
-                v_job.ended_as);
+                v_segment.created_at, v_job.turn_id, v_job.ended_as);
 
         -- 5. The copy stands for a failure that only this group has.
         if v_job.ended_as = 'failed' and v_job.unfinished_in <@ array[p_group.id] then

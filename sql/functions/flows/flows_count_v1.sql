@@ -49,7 +49,7 @@ begin
                row(
                    flow_key.key, clock_timestamp(), flow_key.open, flow_key.cooling,
                    flow_key.resting, flow_key.delayed, first_limited.due_at,
-                   first_limited.message_id, first_after.due_at,
+                   coalesce(first_limited.turn_id, first_limited.message_id), first_after.due_at,
                    coalesce(first_after.turn_id, first_after.message_id),
                    first_resting.listed_at)::queen.flow_keys as new,
                coalesce(first_limited.queue, first_after.queue) as queue,

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { flowKey } from '../../lib/flow_key.mjs';
 import { endCooldowns } from '../../lib/internals/flow_rows.mjs';
 import { HOUR, purgeHashes, wide } from '../../lib/jobs.mjs';
-import { useQueen } from '../../lib/queen.mjs';
+import { until, useQueen } from '../../lib/queen.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof flowKey>>} Flow */
 
@@ -69,6 +69,27 @@ describe('the jobs of a flow that come again', { concurrency: 4 }, () => {
         await seek(flow);
         for (const [id, payload] of Object.entries(payloads)) assert.equal((await flow.jobs.get(id)).json.data, payload);
         assert.equal((await flow.jobs.list()).json.counts.held, 4);
+    });
+
+    it('wait for their flows after retentionKeepLast has split their segment', async () => {
+        const flow = await flowKey(c.queen);
+        await flow.push('abc', { concurrency: 3 });
+        for (const id of 'abc') await flow.ack(await flow.take(id, G));
+        await flow.is({});
+        await flow.push('uvw', { concurrency: 3 });
+        await flow.is({ u: 'open', v: 'open', w: 'open' });
+        await c.queen.configure(flow.queue, { retentionEnabled: true, retentionBytes: 1, retentionKeepLast: 5 });
+        await until(async () => (await c.queen.post('/api/v1/fetch', { entries: [{ queue: flow.queue, partition: 'Default', offset: 1 }] })).json.entries[0].logStartOffset === 1, 'a is deleted');
+        await seek(flow);
+        await flow.is({ u: 'open', v: 'open', w: 'open', b: 'held', c: 'held' });
+    });
+
+    it('keep their order if the cursor goes back in steps', async () => {
+        const flow = await completed(ONE);
+        await flow.push('u', ONE);
+        await flow.is({ u: 'open' });
+        for (const offset of [2, 1, 0]) await position(flow, offset);
+        await runsAlone(flow, 'uabc');
     });
 
     it('wait for the jobs that they follow', async () => {

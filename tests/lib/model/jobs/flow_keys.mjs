@@ -123,7 +123,7 @@ export class FlowKeys {
             if (rewoundFrom === 'completed') this.members.push({ ...member, state: 'open', log, offset });
             return;
         }
-        this.members.push({ ...member, state: 'held', replay: { cursor, offset, dead: ended }, ...!flow.after && { turnAt: queue.now, pushed: queue.nextEvent() } });
+        this.members.push({ ...member, state: 'held', replay: { cursor, offset, dead: ended } });
         cursor.rows.add(offset, { dueAt: Infinity, isMark: true });
         if (rewoundFrom === 'failed') ended.isReplaced = [...outcomes].every(([other, outcome]) => other === cursor || outcome === 'completed');
         queue.saw(`flow job: rewound after it ${rewoundFrom}`);
