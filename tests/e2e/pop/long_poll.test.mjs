@@ -73,7 +73,8 @@ describe('long poll', () => {
         await c.queen.push(queue, ['a']);
         await promptly(c.queen.pop(queue, LONG), 'something is there');
         assert.equal((await c.queen.pop(queue, { wait: true, timeout: 0 })).status, 204);
-        for (const timeout of [0, -1, 1]) {
+        assert.equal((await c.queen.pop(queue, { wait: true, timeout: -1 })).status, 400);
+        for (const timeout of [0, 1]) {
             await c.queen.push(queue, [`b${timeout}`]);
             const answer = await c.queen.pop(queue, { wait: true, timeout, consumerGroup: `g${timeout}` });
             assert.equal(answer.status, 200, `timeout=${timeout} looks once`);

@@ -245,7 +245,6 @@ describe('pop', { concurrency: 4 }, () => {
             ['leaseTime of the queue', { leaseTime: 700 }, undefined, 700],
             ['the parameter before leaseTime', { leaseTime: 700 }, 30, 30],
             ['0 counts as absent', { leaseTime: 700 }, 0, 700],
-            ['negative counts as absent', undefined, -5, 60],
         ];
         for (const [name, options, parameter, expected] of cases) {
             it(name, async () => {

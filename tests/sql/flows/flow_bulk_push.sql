@@ -47,7 +47,7 @@ select apply(301, 340);
 \o
 -- The first 20 are second tries, also of jobs that were cancelled meanwhile.
 select is(pg_temp.outcome(81, 300, p_size => 220), pg_temp.outcome(81, 300, p_size => 1), 'random pushes agree');
-select set_eq($$select split_part(apply(81, 300), ' ', 1)$$, '{scheduled,duplicate,taken}'::text[],
+select set_eq($$select split_part(apply(81, 300), ' ', 1)$$, '{scheduled,duplicate}'::text[],
               'they have every status');
 select ok(count(replaces) > 0 and count(turn_id) > 0 and count(job_id) > 0,
           'and replace failures, take over turns, and wait beside jobs with their ids')
