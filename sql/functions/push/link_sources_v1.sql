@@ -1,4 +1,4 @@
--- link_sources_v1: the segments that hold the sources of links, or the messages that have their ids.
+-- link_sources_v1: the segments that hold the sources of links, or the holders of their ids.
 --
 -- Parameters: the arrays are aligned; p_partition_ids counts where p_queues is NULL
 --             p_are_targets  the worker has checked that the caller may push to the queues

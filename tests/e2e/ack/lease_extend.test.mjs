@@ -51,11 +51,10 @@ describe('lease extend', { concurrency: 8 }, () => {
 
     it('never shortens', async () => {
         const { batch } = await leased({ leaseSeconds: 500 });
-        for (const n of [1, 0, -100]) {
-            const answer = await c.queen.extend(batch.leaseId, `{"seconds":${n}}`);
-            assert.deepEqual([answer.json.success, answer.json.renewed], [true, 1]);
-            assert.ok(seconds(answer) > 480, `${n}: ${seconds(answer)} s`);
-        }
+        for (const n of [0, -100]) assert.equal((await c.queen.extend(batch.leaseId, `{"seconds":${n}}`)).status, 400);
+        const answer = await c.queen.extend(batch.leaseId, '{"seconds":1}');
+        assert.deepEqual([answer.json.success, answer.json.renewed], [true, 1]);
+        assert.ok(seconds(answer) > 480, `${seconds(answer)} s`);
     });
 
     it('renews every partition of a pop and tells the earliest expiry', async () => {

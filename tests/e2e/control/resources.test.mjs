@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { makeOld } from '../../lib/old_queue.mjs';
-import { assertError, Batch, ERROR_LEASE, TIME, unique, useQueen, UUID } from '../../lib/queen.mjs';
+import { assertError, Batch, ERROR_LEASE, TIME, unique, until, useQueen, UUID } from '../../lib/queen.mjs';
 
 const STATS = ['total', 'pending', 'processing', 'completed', 'failed', 'deadLetter'];
 const path = (queue, rest = '') => `/api/v1/resources/queues/${encodeURIComponent(queue)}${rest}`;
@@ -97,7 +97,7 @@ describe('resources', { concurrency: 4 }, () => {
         await c.queen.configure(queue, {}, { namespace: unique('n'), task: unique('t') });
         await c.queen.push(queue, ['a', 'b']);
         await c.queen.take(queue, ['a', 'b'], { consumerGroup: 'g' });
-        assert.equal((await c.queen.post('/api/v1/stats/refresh', {})).status, 200);
+        await until(async () => (await c.queen.post('/api/v1/stats/refresh', {})).json.queuesUpdated > 0, 'no other measurement is under way');
         const json = await get('/api/v1/resources/overview');
         assert.deepEqual(Object.keys(json), ['queues', 'partitions', 'namespaces', 'tasks', 'messages', 'lag', 'throughput', 'timestamp', 'statsAge']);
         assert.deepEqual(Object.keys(json.messages), STATS);

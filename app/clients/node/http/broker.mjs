@@ -250,7 +250,7 @@ export class Broker {
  */
 function describeRedirect({ status, headers }, url) {
     const location = status >= 300 && status < 400 && headers.get('Location');
-    const target = location && URL.parse(String(location), `${url}/api/v1/`);
+    const target = location ? URL.parse(String(location), `${url}/api/v1/`) : null;
     if (!target) return undefined;
     const [prefix] = target.pathname.split('/api/v1/');
     const address = `${target.protocol}//${target.host}${prefix}`;
