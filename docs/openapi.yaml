@@ -2958,7 +2958,7 @@ paths:
       summary: List messages
       description: |
         - A message has a state in each group, as a search shows. Its `status` is the first of these that it has in any group: `dead_letter`, `processing`, `retrying`, `pending`, `cancelled`, `completed`, `skipped`.
-          Once consumers without a group have finished it, a named group keeps it open only with a failure or an open job.
+          Once consumers without a group have finished it, a named group keeps it open only with a nack or an open job.
         - Counts such as a queue's `completed` include cancelled and skipped messages.
         - A page of messages reads at most 64 MB of segments; further entries show `payloadAvailable: false`. `to` is exact.
           A time window that ended long ago is slow on many partitions.
@@ -3008,7 +3008,7 @@ paths:
                         busStatus:
                           type: object
                           properties:
-                            consumedBy: {type: integer}
+                            consumedBy: {type: integer, description: 'The named groups that have completed, skipped or dead-lettered it, or whose condition it does not match.'}
                             totalGroups: {type: integer}
                         traceId: {type: [string, 'null']}
                         producerSub: {type: [string, 'null']}
@@ -3095,10 +3095,10 @@ paths:
 
         | `state` | Meaning |
         |---|---|
-        | `pending` | The message waits for delivery. |
+        | `pending` | The message waits for delivery, also after an expired lease, or as a job whose retry is due. |
         | `scheduled` | `delayedProcessing` holds it back. Without `includeWaiting`, it is `pending`. |
         | `processing` | A consumer holds a lease on it. |
-        | `retrying` | It has failed or its lease has expired, and it will be delivered again. |
+        | `retrying` | It has failed, and waits for a pause to end or holds up its ordered partition. |
         | `completed` | The group has acked it, or set a position past it. |
         | `dead_letter` | The group has a dead letter of it, with this `dlqId` and `reason`. A seek can make it `pending` again. |
         | `cancelled` | The job or its retry was cancelled for the group. |
@@ -3228,7 +3228,7 @@ paths:
                   busStatus:
                     type: object
                     properties:
-                      consumedBy: {type: integer}
+                      consumedBy: {type: integer, description: 'The named groups that have completed, skipped or dead-lettered it, or whose condition it does not match.'}
                       totalGroups: {type: integer}
                   traceId: {type: [string, 'null']}
                   producerSub: {type: [string, 'null']}
@@ -3358,7 +3358,7 @@ paths:
               type: object
               properties:
                 consumerGroup: {$ref: '#/components/schemas/Name'}
-                error: {type: string, description: The default is the consumer's last error for this message.}
+                error: {type: string, description: "The default is the consumer's last error for this message. For the first message of a failed batch, that error may be another's, so it is only the second line."}
                 endLease: {type: boolean, description: Ends a live lease first. It needs the admin role.}
       responses:
         '200':

@@ -85,7 +85,7 @@ describe('dashboard on a job queue', () => {
         await ui.press('End lease', report('fourth'));
         await ui.confirm('on this job', 'End lease', '1 message will be delivered again');
         const { messages } = await api(`messages?queue=${queue}`);
-        assert.deepEqual(messages.map((m) => m.status), ['retrying', 'processing', 'dead_letter', 'retrying']);
+        assert.deepEqual(messages.map((m) => m.status), ['pending', 'processing', 'dead_letter', 'retrying']);
     });
 
     it('recommends spread=null for a job queue of 0.4.0', async () => {

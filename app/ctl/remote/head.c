@@ -37,10 +37,6 @@ static void add_announce(struct arena *arena, const struct options *options,
         answer_int(cursor, "expiries") == 0 && !answer_has(cursor, "lastError") &&
         !answer_has(cursor, "failing"))
         doubt = "it has not failed yet";
-    /* The broker records only the first nack of a batch. */
-    if (doubt == NULL && answer_has(cursor, "lastError") && !answer_has(cursor, "failing") &&
-        answer_int(cursor, "batchSize") > 1)
-        doubt = "the consumer may have failed the whole batch for a later one";
     if (doubt != NULL)
         terminal_note("This may be the wrong message: %s.", doubt);
     if (leased && !ends_lease)

@@ -6,8 +6,8 @@
 --                 would pass as a repeat.
 -- Returns:    how many it has cancelled
 -- Algorithm:  their rows become due at infinity. A job that a job cursor has not reached gets such
---             a row, and job_deal_v2 passes it. An ordered cursor can pass only its first
---             message, so only its retries can be cancelled.
+--             a row, and job_deal_v2 passes it. Of an ordered cursor, only the retries can be
+--             cancelled.
 -- Tables:     log_jobs (insert, update), log_work (insert), those of job_position_v1,
 --             job_hash_at_v1, job_pausing_cancel_v1, job_cursor_settle_v1 and
 --             job_letters_settle_v1
@@ -77,7 +77,8 @@ begin
     end if;
     v_pausing := queen.job_pausing_v1(v_at.cursor, v_at.committed, v_now);
     if v_pausing = any (p_offsets) and 'retrying' = any (c_states) then
-        perform queen.job_pausing_cancel_v1(p_group.id, v_at.cursor, v_pausing, v_now);
+        perform queen.job_pausing_cancel_v1(
+            p_group.id, v_at.cursor, v_at.committed, v_pausing, v_now);
         v_inserted := v_inserted + 1;
     end if;
     if p_group.id <> 0 and v_updated + v_inserted > 0 then

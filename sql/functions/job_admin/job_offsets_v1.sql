@@ -44,7 +44,7 @@ declare
         when 'completed' then v_position.first
         when 'running' then v_position.committed + 1
         when 'retrying' then c_pausing
-        when 'ready' then greatest(v_position.leased, c_pausing) + 1
+        when 'ready' then greatest(v_position.leased, v_position.committed) + 1
         when 'scheduled' then greatest(v_position.leased, c_due) + 1
     end;
     v_high bigint := case p_state
@@ -79,6 +79,7 @@ begin
                 select job_offset
                 from generate_series(v_from, v_upto) as job_offset
                 where (job_offset <@ c_passed) = c_back
+                  and (c_ready and job_offset = c_pausing) is not true
                 except
                 select job."offset"
                 from queen.log_jobs job

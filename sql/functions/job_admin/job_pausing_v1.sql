@@ -1,5 +1,5 @@
--- job_pausing_v1: the message that waits for its retry at the front of an ordered cursor. It is
--- retrying until the cursor's released_at, although it has no row.
+-- job_pausing_v1: the message that waits for its retry in an ordered cursor. It is retrying
+-- until the cursor's released_at, although it has no row.
 --
 -- Parameters: p_cursor, p_committed  of job_position_v1
 -- Returns:    its offset; NULL = the cursor is in no retry pause

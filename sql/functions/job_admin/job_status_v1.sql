@@ -137,6 +137,7 @@ begin
         attempts :=
             case
                 when p_number <= v_cursor.batch_end or p_number = v_cursor.attempt_offset
+                    or (state = 'retrying' and p_number > v_position.committed + 1)
                     then v_cursor.attempt_count
                 else 0
             end + coalesce(cardinality(queen.lease_spans_v1(v_cursor.expiries, p_number)), 0);

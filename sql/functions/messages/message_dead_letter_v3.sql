@@ -5,7 +5,9 @@
 --                 first
 --             p_partition_id, p_off  the message's place
 --             p_message_id, p_txn, p_payload, p_created_at  its snapshot
---             p_error  the reason; '' = the consumer's last error for it, if there is one
+--             p_error  the reason; '' = the consumer's last error for it, if there is one.
+--                 A cursor records only the first nack of a batch, so the error of the next message
+--                 may be that of a later one. Then it follows the default reason, on a second line.
 --             p_group  whose cursor moves
 --             p_end_lease  a live lease is ended instead of refusing the call; NULL = the caller's
 --                 route lacks this
@@ -54,10 +56,12 @@ declare
     c_not_next constant text :=
         'another message is next: one can be dead-lettered only at ' || c_cursor;
     c_leased constant text := 'the next messages are leased to a consumer';
+    c_by_request constant text := 'Moved to the dead-letter queue by request';
     c_job constant uuid := -- change_ids_check_v1 needs a job's own id
         case when queen.job_partition_is_v1(p_partition_id) then p_partition_id end;
     v_cursor queen.log_consumers;
     v_next bigint;
+    v_error text;
     v_leased boolean;
     v_group_id bigint;
     v_job queen.log_jobs;
@@ -153,12 +157,13 @@ begin
     if refusal is not null then
         return;
     end if;
-    reason := coalesce(
-        nullif(p_error, ''), nullif(v_job.last_error, ''),
-        case
-            when (v_cursor.last_error)."offset" = p_off then nullif((v_cursor.last_error).error, '')
-        end,
-        'Moved to the dead-letter queue by request');
+    if (v_cursor.last_error)."offset" = p_off then
+        v_error := nullif((v_cursor.last_error).error, '');
+    end if;
+    if p_off = v_next and queen.delivery_size_v1(v_cursor, v_next) > 1 then
+        v_error := c_by_request || E'\nThe error of its batch: ' || v_error;
+    end if;
+    reason := coalesce(nullif(p_error, ''), nullif(v_job.last_error, ''), v_error, c_by_request);
 
     -- 6. File an open job or retry, or a job beyond the next one, without moving the cursor.
     if v_alone then

@@ -3,8 +3,8 @@
 --
 -- Returns:    groups  a JSON array; NULL = there is none
 --             errors  a JSON array, of the groups that are retrying it; NULL = none is
--- Algorithm:  `state` is left out where `consumed` tells it. A lease, and a row that waits for its
---             first delivery, have the words of jobs.
+-- Algorithm:  `state` is left out where `consumed` tells it. A lease, and a row that is due, have
+--             the words of jobs.
 -- Tables:     log_dlq, those of the functions called (read)
 -- Locks:      none
 create or replace function queen.message_groups_json_v1(
@@ -57,7 +57,7 @@ as $$
                    'leaseExpiresAt', queen.time_text_v1(own.lease_expires_at)::json) as entry,
                case
                    when own.state = 'running'
-                       or (own.state = 'ready' and (own.job).due_at is not null)
+                       or (word.of_jobs = 'ready' and (own.job).due_at is not null)
                        then json_build_object('state', word.of_jobs)
                    when word.of_messages not in ('completed', 'pending')
                        then json_build_object('state', word.of_messages)

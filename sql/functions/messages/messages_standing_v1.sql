@@ -3,7 +3,8 @@
 -- Parameters: p_status  only the messages with this status; p_limit  only the first so many
 -- Returns:    a row for each message, in the order of p_offsets
 --             status  the most urgent of its states, as the routes for messages call it
---             consumed_by, total_groups  of the named groups
+--             consumed_by, total_groups  of the named groups. As in Queen MQ, a group that has
+--                 skipped or dead-lettered the message counts as one that has consumed it.
 --             group_ids  of all groups; NULL unless one has rows in log_jobs
 --             lease_expires_at  of the queue mode
 --             job  the open row with the most deliveries
@@ -89,7 +90,7 @@ begin
                bool_or(own.state = 'running') as is_leased,
                count(*)
                    filter (
-                       where own.state = 'completed'
+                       where own.state in ('completed', 'skipped', 'dead')
                          and members.consumer_group <> '__QUEUE_MODE__')::int as consumed_by,
                max(own.lease_expires_at)
                    filter (where members.consumer_group = '__QUEUE_MODE__') as lease_expires_at,

@@ -4,6 +4,7 @@
 -- Algorithm:  a message has its status from a dead letter, a row, a cursor or a copy. Each of these
 --             gives candidates without reading the messages in other states, and
 --             messages_standing_v1 decides. If it refuses too many, a larger round follows.
+--             It begins below the messages that one filtered group rules out without a gap.
 -- Tables:     log_dlq, those of the functions called (read)
 -- Locks:      none
 create or replace function queen.messages_with_status_v1(
@@ -23,6 +24,7 @@ declare
     v_outranked int8multirange[]; -- aligned with v_copy_ids
     v_candidates bigint[];
     v_is_last boolean;
+    v_below bigint;
     v_found bigint[] := '{}';
 begin
     -- 1. Read the partition's own cursors. A filtered group's place has consumed nothing.
@@ -109,8 +111,16 @@ begin
             from queen.messages_standing_v1(
                 p_partition_id, v_candidates, p_status, p_limit - cardinality(v_found)) as standing
         );
-        exit when v_is_last;
-        v_width := least(4 * v_width, c_widest);
+        exit when v_is_last or cardinality(v_found) >= p_limit;
+
+        -- 5. Pass a run of messages whose copies are more urgent. A long one spares a larger round.
+        select coalesce(min(queen.filter_run_below_v1(copies.id, copies.outranked, p_high)), p_high)
+        into v_below
+        from unnest(v_copy_ids, v_outranked) as copies (id, outranked);
+        if p_high - v_below < v_width then
+            v_width := least(4 * v_width, c_widest);
+        end if;
+        p_high := v_below;
     end loop;
     return v_found;
 end

@@ -37,8 +37,7 @@ as $$
     cross join lateral (
         values ('processing', queen.offsets_between_v1(p_committed + 1, consumer.leased_upto)),
                ('retrying',
-                queen.offsets_between_v1(p_committed + 1, consumer.expired_upto)
-                    + queen.offsets_between_v1(consumer.failing, consumer.failing)
+                queen.offsets_between_v1(consumer.failing, consumer.failing)
                     + queen.offsets_between_v1(consumer.pausing, consumer.pausing)),
                ('pending',
                 case

@@ -6,7 +6,7 @@
 --                 drained cursor is ready. claim_hold_v1 says what else may keep it waiting.
 --             leased_upto, expired_upto  the last offset of a live lease, or of an expired one
 --             failing  the open message that a nack has named
---             pausing  the next message, during a retry pause
+--             pausing  during a retry pause: that message, or else the next one
 create or replace function queen.cursor_state_v1(
     p_cursor queen.log_consumers, p_committed bigint, p_now timestamptz
 )
@@ -23,7 +23,7 @@ as $$
            case when sign.is_leased then sign.batch_end end,
            case when not sign.is_leased then sign.batch_end end,
            case when sign.failing > p_committed then sign.failing end,
-           case when sign.pauses then p_committed + 1 end
+           case when sign.pauses then greatest(sign.failing, p_committed + 1) end
     from (
         select queen.lease_is_live_v1(p_cursor, p_now) as is_leased,
                hold.paused_until is not null

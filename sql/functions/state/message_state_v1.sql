@@ -49,11 +49,10 @@ as $$
         -- 3. It is ahead of the cursor.
         when p_offset <= consumer.leased_upto then 'running'
         when p_is_removed then case when p_has_letter then 'dead' else 'skipped' end
-        when p_offset = consumer.pausing
-            then case when consumer.failing > p_offset then 'behind_pause' else 'retry_pause' end
+        when p_offset = consumer.pausing then 'retry_pause'
         when p_is_delayed then 'scheduled'
+        when p_offset = consumer.failing then 'retry_in_order'
         when p_offset <= consumer.expired_upto then 'lease_expired'
-        when p_offset = consumer.failing then 'retry_due'
         else 'ready'
     end
     from queen.cursor_state_v1(p_cursor, p_committed, p_now) as consumer

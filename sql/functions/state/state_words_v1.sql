@@ -8,15 +8,15 @@ returns table (of_messages text, of_jobs text, of_why text)
 language sql immutable
 as $$
     select case
-               when p_state in ('scheduled', 'ready', 'behind_pause') then 'pending'
+               when p_state in ('scheduled', 'ready', 'retry_due', 'lease_expired') then 'pending'
                when p_state = 'running' then 'processing'
-               when p_state in ('retry_pause', 'retry_due', 'lease_expired') then 'retrying'
+               when p_state in ('retry_pause', 'retry_in_order') then 'retrying'
                when p_state = 'dead' then 'dead_letter'
                else p_state
            end,
            case
-               when p_state in ('retry_pause', 'behind_pause') then 'retrying'
-               when p_state in ('retry_due', 'lease_expired') then 'ready'
+               when p_state = 'retry_pause' then 'retrying'
+               when p_state in ('retry_due', 'retry_in_order', 'lease_expired') then 'ready'
                when p_state = 'skipped' then 'completed'
                else p_state
            end,

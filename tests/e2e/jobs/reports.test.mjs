@@ -91,11 +91,11 @@ for (const [kind, options] of Object.entries(KINDS)) {
             assert.deepEqual([rest.state, rest.head.transactionId], ['waiting', 'next']);
         });
 
-        it('is ready when it is due, and has a lease when it runs', async () => {
+        it('is pending when it is due, and has a lease when it runs', async () => {
             const queue = await make(['x'], { ...options, maxDeliveries: 1 });
             await work(queue, A, ['x'], ['x']);
             await hastenJobs(c.queen, queue);
-            assert.deepEqual([await listed(queue, 'retrying'), (await depth(queue)).ready, (await why(queue)).partitions[0].state, await timers(queue)],
+            assert.deepEqual([await listed(queue, 'pending'), (await depth(queue)).ready, (await why(queue)).partitions[0].state, await timers(queue)],
                 [['x'], 1, 'retrying', []]);
             await c.queen.take(queue, ['x'], A);
             await assertPending(queue, 1, { a: 1 });

@@ -150,7 +150,7 @@ describe('states', () => {
         await c.queen.push(queue, ['d']);
         await (await c.queen.take(queue, ['d'], { consumerGroup: 'late' })).complete();
 
-        const a = { crashed: 'retrying', done: 'completed', failing: 'retrying', 'gave-up': 'dead_letter', late: 'skipped', working: 'processing' };
+        const a = { crashed: 'pending', done: 'completed', failing: 'retrying', 'gave-up': 'dead_letter', late: 'skipped', working: 'processing' };
         assert.deepEqual(await states(queue, 'a'), a);
         assert.deepEqual(await states(queue, 'b'), { ...a, failing: 'pending', 'gave-up': 'pending' });
         assert.deepEqual(await states(queue, 'd'), { ...Object.fromEntries(Object.keys(a).map((g) => [g, 'pending'])), late: 'completed' });

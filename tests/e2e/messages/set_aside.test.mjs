@@ -181,8 +181,8 @@ describe('setting aside a message that fails in the middle of its batch', () => 
         assert.deepEqual([await drain(queue, { conflation: true }), await letters(queue)], [[], [['m9', ERROR]]]);
     });
 
-    it('keeps the error of a message at the head, and of a job', async () => {
-        const { queue, setAside } = await failing('m0');
+    it('keeps the error of a message that was delivered alone, and of a job', async () => {
+        const { queue, setAside } = await failing('m0', { parameters: { batch: 1 }, delivered: ['m0'] });
         await setAside('m0');
         const jobs = unique();
         await c.queen.configure(jobs, { leaseScope: 'message' });
@@ -193,10 +193,10 @@ describe('setting aside a message that fails in the middle of its batch', () => 
         assert.deepEqual([await letters(queue), await letters(jobs)], [[['m0', ERROR]], [['job', ERROR]]]);
     });
 
-    it('is in doubt for dlq add if it comes first in its batch', async () => {
+    it("does not get the batch's error as its reason if it comes first in the batch", async () => {
         const { queue } = await failing('m0');
-        const { err } = await finish(c, ['dlq', 'add', queue, '--group', 'g', '--partition', 'p', '--dry-run']);
-        assert.match(err, /wrong message: the consumer may have failed the whole batch/);
+        await finish(c, ['dlq', 'add', queue, '--group', 'g', '--partition', 'p', '--yes']);
+        assert.deepEqual(await letters(queue), [['m0', `Moved to the dead-letter queue by request\nThe error of its batch: ${ERROR}`]]);
     });
 
     it('is what queenctl why suggests and dlq add does', async () => {

@@ -1,6 +1,7 @@
 // What a message's detail, the list and a search say after skips, failures and deletions.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { jobRoutes } from '../../lib/jobs.mjs';
 import { query, unique, useQueen } from '../../lib/queen.mjs';
 import { search } from '../../lib/search.mjs';
 import { finish } from '../ctl/program.mjs';
@@ -20,7 +21,8 @@ describe('the state of a message', () => {
         await (await c.queen.take(queue, ['a'], group('fails'))).ack([['a', 'failed']]);
         const { partitionId } = await c.queen.take(queue, ['a'], group('seeks'));
         await c.queen.post(`/api/v1/consumer-groups/seeks/queues/${queue}/seek`, { toEnd: true });
-        const { consumerGroups } = (await detail({ partitionId, transactionId: 'a' })).json;
+        const { consumerGroups, busStatus } = (await detail({ partitionId, transactionId: 'a' })).json;
+        assert.deepEqual(busStatus, { consumedBy: 3, totalGroups: 4 });
         assert.deepEqual(consumerGroups.map(({ name, consumed, state }) => [name, consumed, state]),
             [['buries', false, 'dead_letter'], ['completes', true, undefined], ['fails', false, 'retrying'], ['seeks', false, 'skipped']]);
     });
@@ -33,7 +35,28 @@ describe('the state of a message', () => {
         for (const name of ['g', 'h']) await c.queen.post(`/api/v1/consumer-groups/${name}/queues/${queue}/seek`, { toEnd: true });
         assert.deepEqual([await listed(queue, 'completed'), await listed(queue, 'skipped')], [['a'], ['b']]);
         const { status, busStatus } = (await detail({ partitionId: batch.partitionId, transactionId: 'b' })).json;
-        assert.deepEqual([status, busStatus], ['skipped', { consumedBy: 0, totalGroups: 2 }]);
+        assert.deepEqual([status, busStatus], ['skipped', { consumedBy: 2, totalGroups: 2 }]);
+    });
+
+    it('is retrying on every route if its partition pauses for it, and those before it are not', async () => {
+        const queue = unique(), ids = ['a', 'b', 'c'], jobs = jobRoutes(c.queen, queue);
+        await c.queen.configure(queue, { leaseScope: 'message', retryDelay: 900_000 });
+        await c.queen.push(queue, ids, 'p');
+        const fail = async () => (await c.queen.take(queue, ids, group('g'))).ack([['b', 'failed', 'no']]);
+        const shown = async () => (await jobs.list()).json.jobs.map(({ transactionId, state }) => `${transactionId} ${state}`);
+        await fail();
+        assert.deepEqual([await shown(), await listed(queue, 'retrying'), await listed(queue, 'pending')],
+            [['b retrying', 'a ready', 'c ready'], ['b'], ['c', 'a']]);
+        const { attempts, lastError, canCancel } = (await jobs.get('b')).json;
+        assert.deepEqual([attempts, lastError, canCancel, (await jobs.cancel('a')).json.code], [1, 'no', true, 'job_is_ordered']);
+        await jobs.run('b');
+        await fail();
+        assert.equal((await jobs.all('cancel', 'retrying')).json.count, 1);
+        const counted = async () => Object.fromEntries(Object.entries((await jobs.list()).json.counts).filter(([, count]) => count > 0));
+        assert.deepEqual([await shown(), await counted(), await listed(queue, 'cancelled')],
+            [['a ready', 'c ready', 'b cancelled'], { ready: 2, cancelled: 1 }, ['b']]);
+        for (const id of ['a', 'c']) await (await c.queen.take(queue, [id], group('g'))).complete();
+        assert.deepEqual([await counted(), (await jobs.get('b')).json.state], [{ completed: 2, cancelled: 1 }, 'cancelled']);
     });
 
     it('is not ready in the list of jobs once it is set aside', async () => {

@@ -17,9 +17,10 @@ const ONE_TEXT = 'transaction is unresolvable, already committed, or acknowledgm
 
 /** Whether two answers about messages differ, and only in their states. @param {import('./lockstep.mjs').Exchange} exchange */
 function differInStates({ step, released, current }) {
-    const paths = mismatches(released, current).map(({ path }) => path);
-    return ['listMessages', 'showMessage'].includes(step.do) && paths.length > 0
-        && paths.every((path) => /^body\..*\b(status|queueStatus|state|consumedBy)$/.test(path));
+    const found = mismatches(released, current);
+    // A group may count as finished before its cursor has passed the message, but never later.
+    return ['listMessages', 'showMessage'].includes(step.do) && found.length > 0 && found.every((one) => (
+        one.path.endsWith('.consumedBy') ? one.current > one.released : /^body\..*\b(status|queueStatus|state)$/.test(one.path)));
 }
 
 const JOB_STEPS = ['showJob', 'cancelJob', 'runJob', 'moveJob'];
@@ -53,6 +54,35 @@ export const ADMITTED = [
             { do: 'listMessages', queue: 'q' },
         ],
         ends: differInStates,
+    },
+    {
+        changelog: "A message's `status` now agrees",
+        example: [
+            { do: 'configure', queue: 'q', options: { profile: 'jobs', retryMode: 'inOrder', retryDelay: 1800000, retryDelayMax: 5400000 } },
+            { do: 'push', items: ['a', 'b'].map((id) => ({ queue: 'q', partition: 'p', id })) },
+            { do: 'pop', queue: 'q', batch: 2 },
+            { do: 'ack', acks: [{ queue: 'q', id: 'b', status: 'failed' }] },
+            { do: 'showJob', queue: 'q', id: 'a' },
+        ],
+        patches: [
+            ['job_pausing_v1', /select pausing/, 'select case when pausing is not null then p_committed + 1 end'],
+            ['job_status_v1', /select word\.of_jobs/, `select case
+                when v_job.due_at is not null then word.of_jobs
+                when p_number = queen.job_pausing_v1(v_cursor, v_position.committed, p_now) then 'retrying'
+                when own.state = 'retry_pause' then 'ready'
+                else word.of_jobs end`],
+        ],
+    },
+    {
+        changelog: "no longer gets the batch's error as its reason",
+        example: [
+            { do: 'push', items: ['a', 'b'].map((id) => ({ queue: 'q', id })) },
+            { do: 'pop', queue: 'q', batch: 2 },
+            { do: 'ack', acks: [{ queue: 'q', id: 'a', status: 'failed', error: 'no' }] },
+            { do: 'setAside', message: { queue: 'q', id: 'a' } },
+            { do: 'listDead', queue: 'q' },
+        ],
+        patches: [['message_dead_letter_v3', /queen\.delivery_size_v1\(v_cursor, v_next\) > 1/, 'false']],
     },
     {
         changelog: 'A cancel by id ends one job',

@@ -12,14 +12,17 @@ import { query, QUEUE_MODE } from '../queen.mjs';
 const EVER = '2000-01-01T00:00:00Z';
 const STATUSES = ['dead_letter', 'processing', 'retrying', 'pending', 'cancelled', 'completed', 'skipped']; // the most urgent first
 const OPEN = ['processing', 'retrying', 'pending'];
+const FINISHED = ['completed', 'skipped', 'dead_letter'];
 
-// What each word of another route allows the search to say. A failed job is ready once its pause has ended.
+// What the search says for each word of another route.
 const OF_PAGE = { ready: 'pending', running: 'processing' };
 const OF_JOBS = {
-    scheduled: ['pending', 'retrying'], ready: ['pending', 'retrying'], running: ['processing'], retrying: ['retrying'],
-    dead: ['dead_letter'], cancelled: ['cancelled'], completed: ['completed'], skipped: ['skipped'],
+    scheduled: 'pending', ready: 'pending', running: 'processing', retrying: 'retrying',
+    dead: 'dead_letter', cancelled: 'cancelled', completed: 'completed', skipped: 'skipped',
 };
-const OF_WHY = { leased: ['processing'], retry_pause: ['retrying'], lease_expired: ['retrying'], retrying: ['retrying'], waiting: ['pending'] };
+const OF_WHY = { leased: ['processing'], retry_pause: ['retrying'], lease_expired: ['pending'], retrying: ['pending'], waiting: ['pending'] };
+// The message that has failed in an ordered cursor stays retrying until it is delivered again.
+const OF_WHY_IN_ORDER = { ...OF_WHY, lease_expired: ['pending', 'retrying'], retrying: ['retrying'] };
 const HELD_BY_OTHERS = ['leased/retry', 'leased/deleted']; // the lease is not for the entry's message
 
 /** The job partition and an ordered one may both be called Default. Only a job's partitionId is a UUID of version 8. @param {Place} place */
@@ -63,8 +66,6 @@ async function compareLists(t, expect, listed, hits) {
         expect(`the search finds ${placeOf(message)}`, Boolean(hit), true);
         if (!hit) continue;
         expectAmong(expect, `the status of ${placeOf(message)}, found as ${JSON.stringify(hit.groups)}`, message.status, allowedStatuses(hit));
-        expect(`who has consumed ${placeOf(message)}`, message.busStatus.consumedBy,
-            hit.groups.filter(({ name, state }) => name !== QUEUE_MODE && state === 'completed').length);
     }
     const limit = t.walk.steps % 2 === 0 ? 1000 : 2;
     for (const status of STATUSES) {
@@ -81,20 +82,23 @@ async function comparePages(t, expect, listed, hits) {
         const page = await t.call('GET', `/messages/${hit.partitionId}/${encodeURIComponent(hit.transactionId)}${query({ offset: hit.offset })}`);
         const groups = page.consumerGroups.map(({ name, consumed, state }) => ({ name, state: OF_PAGE[state] ?? state ?? (consumed ? 'completed' : 'pending') }));
         const isShown = (/** @type {{name: string, state: string}} */ { name, state }) => state !== 'dead_letter' || groups.some((group) => group.name === name);
+        const inList = listed.find((message) => placeOf(message) === placeOf(hit));
         expect(`the page of ${placeOf(hit)}`, [page.status, statesOf({ ...hit, groups })],
-            [listed.find((message) => placeOf(message) === placeOf(hit))?.status, statesOf({ ...hit, groups: hit.groups.filter(isShown) })]);
+            [inList?.status, statesOf({ ...hit, groups: hit.groups.filter(isShown) })]);
+        const consumedBy = groups.filter(({ name, state }) => name !== QUEUE_MODE && FINISHED.includes(state)).length;
+        expect(`who has finished ${placeOf(hit)}`, [page.busStatus.consumedBy, inList?.busStatus.consumedBy], [consumedBy, consumedBy]);
     }
 }
 
 /** @param {Tenant} t @param {Expect} expect @param {Map<string, Hit>} hits */
 async function compareBacklogs(t, expect, hits) {
     const why = await t.call('GET', `/resources/queues/${t.queue}/why?limit=100&byCause=true`);
-    for (const { consumerGroup, partition, partitionId, head, failing, state, cause } of why.partitions) {
+    for (const { consumerGroup, partition, partitionId, head, failing, state, cause, kind } of why.partitions) {
         const isOfFailing = failing && ['retry_pause', 'retrying'].includes(state);
         const place = placeOf({ partition, partitionId, offset: (isOfFailing ? failing : head).offset });
         const found = stateIn(hits.get(place), consumerGroup);
         const waitsForOthers = HELD_BY_OTHERS.includes(cause);
-        if (found) expectAmong(expect, `${place} of ${consumerGroup}, which why calls ${cause}`, found, (!waitsForOthers && OF_WHY[state]) || OPEN);
+        if (found) expectAmong(expect, `${place} of ${consumerGroup}, which why calls ${cause}`, found, (!waitsForOthers && (kind ? OF_WHY : OF_WHY_IN_ORDER)[state]) || OPEN);
     }
     for (const { name, pending } of why.groups) {
         const states = [...hits.values()].map((hit) => stateIn(hit, name));
@@ -104,11 +108,17 @@ async function compareBacklogs(t, expect, hits) {
         expect(`pending for ${name}, in why and in the depth`, [pending, depth.pending], Array(2).fill(count(OPEN) + unstored.length));
         expect(`processing for ${name}`, depth.processing, count(['processing']) + unstored.filter(({ leasedUntil }) => leasedUntil).length);
     }
-    return why.groups.map(({ name }) => name);
+    return why;
 }
 
-/** @param {Tenant} t @param {Expect} expect @param {string} consumerGroup @param {Map<string, Hit>} hits */
-async function compareJobs(t, expect, consumerGroup, hits) {
+/** The messages that may have failed in a group's ordered cursors, outside a retry pause. @param {any} why @param {string} group */
+function dueInOrder(why, group) {
+    return why.partitions.filter(({ consumerGroup, kind, state }) => consumerGroup === group && !kind && !['retry_pause', 'waiting'].includes(state))
+        .map((entry) => placeOf({ ...entry, offset: (entry.failing ?? entry.head).offset }));
+}
+
+/** @param {Tenant} t @param {Expect} expect @param {string} consumerGroup @param {Map<string, Hit>} hits @param {string[]} due of dueInOrder */
+async function compareJobs(t, expect, consumerGroup, hits, due) {
     const { status, json: { jobs, counts } } = await t.request('GET', `/jobs/${t.queue}${query({ consumerGroup, limit: 1000 })}`);
     if (status !== 200) return; // the queue has no jobs
     for (const hit of hits.values()) {
@@ -119,7 +129,8 @@ async function compareJobs(t, expect, consumerGroup, hits) {
         expect(`further states of the job ${placeOf(hit)} of ${consumerGroup}, which is ${state}`, others, []);
         // While the replay of a flow's job waits outside the log, it is listed instead of the job.
         if (!state && found === 'cancelled' && jobs.some((job) => job.offset === null)) continue;
-        if (found) expectAmong(expect, `${placeOf(hit)} of ${consumerGroup}, a job that is ${state}`, found, OF_JOBS[state] ?? []);
+        if (found === 'retrying' && OF_JOBS[state] === 'pending' && due.includes(placeOf(hit))) continue;
+        if (found) expect(`${placeOf(hit)} of ${consumerGroup}, a job that is ${state}`, found, OF_JOBS[state]);
     }
     const states = Object.keys(counts);
     expect(`the counts of ${consumerGroup}`, counts, Object.fromEntries(states.map((state) => [state, jobs.filter((job) => job.state === state).length])));
@@ -135,6 +146,7 @@ export async function expectOneState(t) {
     const listed = await list(t);
     await compareLists(t, expect, listed, hits);
     await comparePages(t, expect, listed, hits);
-    for (const group of await compareBacklogs(t, expect, hits)) await compareJobs(t, expect, group, hits);
+    const why = await compareBacklogs(t, expect, hits);
+    for (const { name } of why.groups) await compareJobs(t, expect, name, hits, dueInOrder(why, name));
     if (differences.length > 0 && isDeepStrictEqual(await searchAll(t), found)) t.expect(...differences[0]);
 }

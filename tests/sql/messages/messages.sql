@@ -23,18 +23,18 @@ select pg_temp.pop('q', 'w3', 4, p_group => '__QUEUE_MODE__');
 select is(pg_temp.list('q'), 'p4:pending p3:processing p2:processing p1:processing p0:processing', 'queue mode holds four');
 select pg_temp.ack('q', 'w3', 'a:completed b:completed c:completed', '__QUEUE_MODE__');
 select is(pg_temp.list('q'), 'p4:pending p3:processing p2:completed p1:completed p0:completed', 'the queue-mode cursor decides alone');
-select pg_temp.expire('q', '__QUEUE_MODE__');
-select is(pg_temp.list('q'), 'p4:pending p3:retrying p2:completed p1:completed p0:completed', 'an expired lease processes nothing');
+select pg_temp.expire('q', '__QUEUE_MODE__'), pg_temp.expire('q', 'g2');
+select is(pg_temp.list('q'), 'p4:pending p3:pending p2:completed p1:completed p0:completed', 'an expired lease processes nothing');
 insert into queen.log_dlq (partition_id, consumer_group, "offset", transaction_id, payload, error)
 values (pg_temp.pid('q'), 'g', 1, 'b', '1', 'x'), (pg_temp.pid('q'), 'h', 1, 'b', '1', 'x'), (pg_temp.pid('q'), 'h', 4, 'e', '1', 'x');
-select is(pg_temp.list('q'), 'p4:dead_letter p3:retrying p2:completed p1:dead_letter p0:completed', 'dead letters first of all');
+select is(pg_temp.list('q'), 'p4:dead_letter p3:pending p2:completed p1:dead_letter p0:completed', 'dead letters first of all');
 
 -- Filters and pages
 select is(pg_temp.list('q', s), e, 'status ' || s) from (values
-    ('retrying', 'p3:retrying'), ('pending', 'none'), ('completed', 'p2:completed p0:completed'), ('dead_letter', 'p4:dead_letter p1:dead_letter'),
+    ('retrying', 'none'), ('pending', 'p3:pending'), ('completed', 'p2:completed p0:completed'), ('dead_letter', 'p4:dead_letter p1:dead_letter'),
     ('processing', 'none'), ('unknown', 'none')) as t (s, e);
 select is(pg_temp.list('q', 'completed', 1, 1), 'p0:completed', 'the status filters before paging');
-select is(pg_temp.list('q', '', 2, 1), 'p3:retrying p2:completed', 'a page');
+select is(pg_temp.list('q', '', 2, 1), 'p3:pending p2:completed', 'a page');
 select is(pg_temp.list('q', '', 0), 'none', 'an empty page');
 select is(pg_temp.list('q', '', 10, 5), 'none', 'a page past the end');
 select is((select string_agg(coalesce(convert_from(m.blob, 'UTF8'), '-'), ' ' order by n)
@@ -62,7 +62,7 @@ create function pg_temp.detail(p_queue text, p_id text, p_offset bigint default 
     select coalesce(d."offset"::text, '?') || ' below ' || d.scan_below || coalesce(' ' || d.status || ' ' || coalesce(d.error, '-'), '')
     from queen.message_detail_v1(pg_temp.pid(p_queue), pg_temp.hash(p_id), p_offset) as d $$;
 select is(pg_temp.detail('q', 'b'), '1 below 0 dead_letter x', 'by hash');
-select is(pg_temp.detail('q', 'none', 3), '3 below 0 retrying -', 'by offset');
+select is(pg_temp.detail('q', 'none', 3), '3 below 0 pending -', 'by offset');
 select is(pg_temp.detail('q', 'none', 77), '? below 0', 'an offset that is not there');
 select is((select count(*) from queen.message_detail_v1(gen_random_uuid(), '', null)), 0::bigint, 'no partition, no row');
 update queen.log_partitions set txns_start = 2 where id = pg_temp.pid('q');

@@ -18,9 +18,9 @@ export class RetryCursor extends Cursor {
         return this.flow.options.retryMode !== 'later';
     }
 
-    /* The message that is retrying without a row, because the partition pauses before it. */
+    /* The message that is retrying without a row, because the partition pauses for it. */
     get pausing() {
-        return this.state === 'retry_pause' ? this.log.messages[this.head] : undefined;
+        return this.state === 'retry_pause' ? this.log.messages[Math.max(this.head, this.failures.offset)] : undefined;
     }
 
     /* A retry waits until an earlier delivery has run its course. */

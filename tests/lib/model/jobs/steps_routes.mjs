@@ -10,11 +10,12 @@ const jobsPath = (t) => `/jobs/${t.queue}`;
 /* The rows of a cursor and its new messages, with their states. */
 function openJobs(cursor) {
     const rows = [...cursor.rows.all.values()].map((row) => ({ cursor, row, offset: row.offset, id: row.id, state: cursor.rows.stateOf(row) }));
-    if (cursor.pausing) rows.push({ cursor, offset: cursor.head, id: cursor.pausing.id, state: 'retrying', isPausing: true });
+    if (cursor.pausing) rows.push({ cursor, offset: cursor.pausing.offset, id: cursor.pausing.id, state: 'retrying', isPausing: true });
     return [...rows, ...(cursor.fresh ?? []).map(({ offset, id }) => ({ cursor, offset, id, state: stateOf(cursor, offset) }))];
 }
 
 function cancelInModel({ model }, jobs) {
+    if (jobs.some(({ cursor, offset, isPausing }) => isPausing && offset > cursor.head)) throw new Unspecified('a cancel that sets a message aside');
     if (model.options.completedRetentionSeconds > 0 && jobs.some(({ row }) => !row)) throw new Unspecified('a row that an empty pop may pass');
     for (const { cursor, row, offset, state, isPausing } of jobs) {
         if (isPausing) cursor.completeBefore(offset + 1);
