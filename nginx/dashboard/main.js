@@ -1,6 +1,6 @@
 // Asks the broker who the user is, then shows the page that the address names.
 import { address, currentAddress } from './core/address.js';
-import { ApiError, get } from './core/api.js';
+import { ApiError, get, mayPass } from './core/api.js';
 import { errorText } from './core/format.js';
 import { isGranted, manages } from './core/grants.js';
 import { MIN_PAUSE_MS } from './core/pace.js';
@@ -93,8 +93,12 @@ async function start() {
         showPage(() => (refused ? signInPage(error, start)
             : [heading('Unavailable', ''), notice('bad', errorText(error), button('Try again', start))]));
         document.querySelector('input')?.focus();
-        if (!refused) nextStart = setTimeout(start, MIN_PAUSE_MS);
+        if (mayPass(error)) startLater();
     }
+}
+
+function startLater() {
+    nextStart = setTimeout(() => (document.hidden ? startLater() : start()), MIN_PAUSE_MS);
 }
 
 /** @param {KeyboardEvent} event */

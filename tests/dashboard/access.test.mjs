@@ -141,6 +141,35 @@ describe('dashboard access', () => {
         assert.deepEqual([await keys(), await actions()], [['bob/1'], []]);
     });
 
+    for (const [field, pattern] of [['partition', 'p1'], ['key', 'user-1:*']]) {
+        it(`asks for a key if a grant of timers is narrowed by ${field}`, async () => {
+            const queue = `north.by-${field}`, told = () => page.locator('main :is(.empty, [role=alert])').allInnerTexts();
+            await north.ok('POST', '/mq/api/v1/timers', [{ op: 'schedule', queue, partition: 'p1', timerKey: 'user-1:a', delayMs: 3_600_000, data: 1 }]);
+            await signIn({ role: 'read-only', tenant: NORTH, grants: [{ timers: queue, [field]: pattern, ops: ['read'] }] });
+            await ui.visit('grants');
+            await ui.press('Open timers');
+            await page.getByRole('heading', { name: 'Timers' }).waitFor();
+            await ui.loaded();
+            assert.deepEqual(await told(), ['Enter a key that your grants cover.']);
+            await ui.visit('timers', { queue, key: 'user-1:' });
+            assert.deepEqual(await told(), ['No timer has exactly this key.']);
+            await ui.type('Key', 'user-1:a');
+            await ui.row('user-1:a').waitFor();
+        });
+    }
+
+    it('asks for a queue if a grant of timers covers many', async () => {
+        await signIn({ role: 'read-only', tenant: NORTH, grants: [{ timers: 'north.*', ops: ['read'] }] });
+        await ui.visit('timers');
+        assert.equal(await page.locator('main .empty').innerText(), 'Enter a queue whose timers your grants cover.');
+    });
+
+    it("does not call a token's own tenant unknown", async () => {
+        await signIn({ role: 'admin', tenant: randomUUID() });
+        await ui.loaded();
+        assert.equal(await page.getByText('Unknown tenant').count(), 0);
+    });
+
     it('lets the operator see the system and switch tenants', async () => {
         await signIn({ role: 'operator' }, 'admin');
         assert.deepEqual(await queues(), []);

@@ -184,6 +184,76 @@ describe('dashboard keeping the place', () => {
         tab.assertClean();
     });
 
+    describe('after a failure', () => {
+        let tab;
+
+        async function fail(requests, status, open) {
+            await tab.page.unrouteAll();
+            await tab.page.route(requests, (route) => route.fulfill({ status, json: { error: `failed with ${status}` } }));
+            await open();
+            await tab.sees(`failed with ${status}`);
+        }
+
+        /* Lets a pause go by, and counts the requests that this starts. */
+        async function repeats() {
+            await tab.page.evaluate(() => {
+                window.sent = 0;
+                window.realFetch ??= window.fetch.bind(window);
+                window.fetch = (...request) => {
+                    window.sent++;
+                    return window.realFetch(...request);
+                };
+            });
+            await tab.page.clock.fastForward('01:00');
+            return tab.page.evaluate(() => window.sent);
+        }
+
+        before(async () => {
+            tab = await Dashboard.open(browser, c.instance.url);
+            await tab.page.clock.install({ time: 0 });
+            await tab.page.clock.pauseAt(HOUR * 1000);
+        });
+        afterEach(() => tab.assertClean());
+        after(() => tab?.page.close());
+
+        for (const [page, requests, status] of [['kv', '**/kv/namespaces', 403], ['search', '**/messages/search*', 500]]) {
+            it(`does not repeat a ${status} on the page ${page}`, async () => {
+                await fail(requests, status, () => tab.visit(page, { text: 'x' }));
+                assert.equal(await repeats(), 0);
+            });
+        }
+
+        it('lets the user stop a search that waits for an outage to end', async () => {
+            await fail('**/messages/search*', 503, () => tab.visit('search', { text: 'x' }));
+            assert.match(await tab.page.locator('.search-progress').innerText(), /^Searching/);
+            await tab.press('Stop');
+            assert.equal(await repeats(), 0);
+        });
+
+        it("shows a queue's tabs without its summary", async () => {
+            const queue = await jobQueue(c.queen, ['a']), tabs = () => tab.page.locator('.tabs a').allInnerTexts();
+            await fail(({ pathname }) => pathname.endsWith(`/queues/${queue}`), 503, () => tab.visit('queue', { queue, tab: 'groups' }));
+            assert.deepEqual(await tabs(), ['Diagnosis', 'Groups', 'Leases', 'Partitions', 'Options']);
+            await tab.page.unrouteAll();
+            await tab.press('Refresh');
+            await tab.loaded();
+            assert.equal((await tabs())[0], 'Jobs');
+        });
+
+        it('starts again only after an outage, and not while the tab is hidden', async () => {
+            const hide = (hidden) => tab.page.evaluate((value) => {
+                Object.defineProperty(document, 'hidden', { value, configurable: true });
+            }, hidden);
+            await fail('**/whoami', 400, () => tab.page.reload());
+            assert.equal(await repeats(), 0);
+            await fail('**/whoami', 503, () => tab.press('Try again'));
+            await hide(true);
+            assert.equal(await repeats(), 0);
+            await hide(false);
+            assert.equal(await repeats(), 1);
+        });
+    });
+
     it('offers nothing on the page of a queue or job that is gone, until it is back', async () => {
         for (const page of ['job', 'queue']) {
             const queue = await jobQueue(c.queen, ['a']), shown = () => ui.page.locator('main :is(button, dl, table):visible').allInnerTexts();

@@ -13,9 +13,11 @@ export class ApiError extends Error {
         super(message);
         this.status = status;
         this.answer = answer;
-        this.mayPass = status === 0 || status === 429 || status >= 500;
     }
 }
+
+/** Whether waiting can help: an outage or an overload ends, but a refusal or a fault (500) does not. @param {unknown} error */
+export const mayPass = (error) => error instanceof ApiError && [0, 429, 502, 503, 504].includes(error.status);
 
 /** A template tag that encodes the names in a path. @param {TemplateStringsArray} parts @param {string[]} names */
 export function path(parts, ...names) {

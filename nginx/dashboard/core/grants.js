@@ -6,6 +6,9 @@ import { session } from './session.js';
 /** A final * matches any ending, and an absent pattern everything. @param {string | undefined} pattern @param {string} name */
 export const covers = (pattern, name) => pattern === undefined || (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern);
 
+/** The one name that a pattern matches, or '' if it matches many. */
+export const onlyName = (pattern = '*') => (pattern.endsWith('*') ? '' : pattern);
+
 /** @param {Kind} kind @param {string} op */
 export const grantsFor = (kind, op) => (session.caller?.grants ?? []).filter((grant) => kind in grant && grant.ops.includes(op));
 

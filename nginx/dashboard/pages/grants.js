@@ -3,7 +3,7 @@ import { pushMessage } from '../actions/queue.js';
 import { address } from '../core/address.js';
 import { get } from '../core/api.js';
 import { duration, groupName, groupPhrase, number } from '../core/format.js';
-import { covers, manages } from '../core/grants.js';
+import { covers, manages, onlyName } from '../core/grants.js';
 import { mayWrite, session } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { el } from '../ui/dom.js';
@@ -15,7 +15,7 @@ const stem = (pattern = '') => pattern.replace(/\*$/, '');
 
 /** Asks for the name if the pattern matches many. @param {string} noun @param {string} pattern @param {(name: string) => unknown} use */
 function withName(noun, pattern, use) {
-    if (pattern === stem(pattern)) return use(pattern);
+    if (onlyName(pattern)) return use(pattern);
     return ask({
         title: `Which ${noun}?`,
         body: field(`A name that matches ${pattern}`, 'name', { value: stem(pattern), required: true }),
@@ -45,7 +45,7 @@ function grantButtons({ queue = '', kv, timers, partition, group, key, ops }) {
     const open = (page, query) => location.assign(address(page, query));
     const backlog = (/** @type {string} */ name) => (group ? withName('group', group, (chosen) => showBacklog(name, chosen)) : showBacklog(name));
     if (kv) return ops.includes('read') && action('Open keys', () => withName('namespace', kv, (namespace) => open('namespace', { namespace, prefix: stem(key) })));
-    if (timers) return ops.includes('read') && action('Open timers', () => withName('queue', timers, (name) => open('timers', { queue: name, key: stem(key) })));
+    if (timers) return ops.includes('read') && action('Open timers', () => withName('queue', timers, (name) => open('timers', { queue: name, key: onlyName(key) })));
     if (ops.includes('manage')) return action('Open queue', () => withName('queue', queue, (name) => open('queue', { queue: name })));
     return [
         ops.includes('consume') && !partition && action('Show backlog', () => withName('queue', queue, backlog)),

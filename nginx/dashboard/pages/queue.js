@@ -113,6 +113,8 @@ export function queuePage(query) {
         jobs && current !== diagnosisTab && queueAlarms(queue, current.tab), current.render(query, latest));
     }
 
+    // The tabs may work without the summary, unless there is no such queue.
+    latest().catch(({ status }) => status !== 404 && showTabs(shownForJobs ?? false));
     return [
         heading(queue, LINKS.flatMap(([text, page]) => [' · ', link(text, page, { queue })]).slice(1),
             isAdmin() && [action('Clear', () => clearQueue(queue), 'danger'), action('Delete', () => deleteQueue(queue), 'danger')],

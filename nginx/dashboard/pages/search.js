@@ -1,6 +1,6 @@
 // Finds messages. The broker searches in bounded steps, and this page asks for one after the other.
 import { updateAddress } from '../core/address.js';
-import { ApiError, get } from '../core/api.js';
+import { get, mayPass } from '../core/api.js';
 import { bytes, count, errorText, groupName, NONE, number, offsetText } from '../core/format.js';
 import { jobOffset, placeOf } from '../core/jobs.js';
 import { MIN_PAUSE_MS } from '../core/pace.js';
@@ -121,7 +121,6 @@ function startSearch(criteria) {
 
     async function run() {
         const { signal } = running = new AbortController(), enough = hits.length + HITS_PER_RUN;
-        clearTimeout(retry);
         fill(problem);
         try {
             while (last?.next !== null && hits.length < enough) {
@@ -135,9 +134,10 @@ function startSearch(criteria) {
         } catch (error) {
             if (signal.aborted) return;
             fill(problem, notice('bad', errorText(error)));
-            stop();
-            if (error instanceof ApiError && error.mayPass) retry = setTimeout(() => element.isConnected && run(), MIN_PAUSE_MS);
-            return;
+            if (mayPass(error)) {
+                retry = setTimeout(() => element.isConnected && run(), MIN_PAUSE_MS);
+                return; // it is still running, so the user can stop it
+            }
         }
         stop();
     }

@@ -31,10 +31,10 @@ function unknownTenantNotice() {
 }
 
 /** @param {Api.Caller} caller */
-export function tenantLabel({ tenant, confined }) {
+export function tenantLabel({ tenant, confined, mayChooseTenant }) {
     if (tenant === null) return false;
     const name = tenantName(tenant);
-    return [facts({ Tenant: name }, 'inline'), name === tenant && !confined && unknownTenantNotice()];
+    return [facts({ Tenant: name }, 'inline'), name === tenant && mayChooseTenant && !confined && unknownTenantNotice()];
 }
 
 /** @param {() => void} restart */

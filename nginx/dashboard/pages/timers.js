@@ -1,6 +1,6 @@
 // The scheduled messages of all queues, or of one.
 import { get, path, remove } from '../core/api.js';
-import { grantsFor, isGranted, manages } from '../core/grants.js';
+import { grantsFor, isGranted, manages, onlyName } from '../core/grants.js';
 import { mayWrite } from '../core/session.js';
 import { action, ask, show } from '../ui/dialog.js';
 import { fill } from '../ui/dom.js';
@@ -48,15 +48,16 @@ function cancel(timer) {
     });
 }
 
-/** A grant reads the timers of one queue, and lists them only if it covers all keys.
+/** A grant reads the timers of one queue, and lists them only if it covers all keys and partitions.
  * @param {Record<string, string>} filters @param {number} limit @param {string} [after]
- * @returns {Promise<{rows: Api.Timer[], nextAfter: string | null} | string>} a text says what the user must enter */
+ * @returns {Promise<{rows: Api.Timer[], nextAfter: string | null} | string>} a text says why there are none */
 async function grantedTimers({ queue, key, retries }, limit, after) {
     if (!queue || !isGranted('timers', 'read', { timers: queue })) return 'Enter a queue whose timers your grants cover.';
-    if (!isGranted('timers', 'read', { timers: queue, key })) return 'Enter a key that your grants cover.';
+    const needed = key ? { key } : { key: '', partition: '' }; // only a pattern for all names covers ''
+    if (!isGranted('timers', 'read', { timers: queue, ...needed })) return 'Enter a key that your grants cover.';
     if (!key) return get(path`timers/${queue}`, { retries: Boolean(retries), limit, after });
     const timer = await get(path`timers/${queue}/${key}`);
-    return { rows: timer.found ? [timer] : [], nextAfter: null };
+    return timer.found ? { rows: [timer], nextAfter: null } : 'No timer has exactly this key.';
 }
 
 /** @param {Api.Timer} timer */
@@ -65,7 +66,7 @@ const mayCancel = ({ queue, timerKey, partition }) => mayWrite() && isGranted('t
 /** @param {Record<string, string>} query */
 export function timersPage(query) {
     const nothing = empty('');
-    if (!manages()) query = { queue: grantsFor('timers', 'read')[0].timers?.replace(/\*$/, '') ?? '', ...query };
+    if (!manages()) query = { queue: onlyName(grantsFor('timers', 'read')[0].timers), ...query };
     return [
         heading('Timers', 'Messages that are scheduled for later delivery.'),
         listing({

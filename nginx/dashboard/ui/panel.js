@@ -1,5 +1,5 @@
 // A part of a page that loads its own data and shows the loading and error states.
-import { ApiError } from '../core/api.js';
+import { ApiError, mayPass } from '../core/api.js';
 import { errorText } from '../core/format.js';
 import { pacer } from '../core/pace.js';
 import { el, fill } from './dom.js';
@@ -23,7 +23,8 @@ function shouldWait(element) {
         || (selection?.isCollapsed === false && element.contains(selection.anchorNode));
 }
 
-/** A live panel polls until it leaves the document, and any other until it has its data. When a load fails, the last data stays, dimmed, unless it no longer exists.
+/** A live panel polls until it leaves the document, and any other while its failure may pass.
+ * When a load fails, the last data stays, dimmed, unless it no longer exists.
  * While the panel of a page's `subject` does not find it, the style sheet hides the page's buttons and its other parts.
  * @template T @param {() => Promise<T>} load @param {(data: T) => Content} render */
 export function panel(load, render, { live = false, firstPauseMs = 0, subject = false } = {}) {
@@ -37,6 +38,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0, subject = 
 
     async function update() {
         const turn = ++latest, started = performance.now();
+        let again = live;
         clearTimeout(timer);
         element.ariaBusy = 'true';
         try {
@@ -54,6 +56,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0, subject = 
             restoreFocus = rememberFocus(body) ?? restoreFocus;
             fill(problem, notice('bad', errorText(error), button('Try again', () => refresh())));
             body.inert = true;
+            again ||= mayPass(error);
             if (error instanceof ApiError && error.status === 404) {
                 fill(body);
                 element.classList.toggle('gone', subject);
@@ -61,7 +64,7 @@ export function panel(load, render, { live = false, firstPauseMs = 0, subject = 
         }
         element.ariaBusy = 'false';
         const pauseMs = pauseAfter(performance.now() - started);
-        if (live || body.inert) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
+        if (again) timer = setTimeout(poll, (turn === 1 && firstPauseMs) || pauseMs);
     }
 
     function poll() {
