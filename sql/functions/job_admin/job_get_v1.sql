@@ -11,7 +11,7 @@
 --             job_history_v1
 --             result, progress  as stored; the others of job_message_v1, but a record has the
 --             caller's txn
--- Tables:     cancelled_timers, log_timers (read), those of the functions called
+-- Tables:     cancelled_timers, flow_jobs, log_timers (read), those of the functions called
 -- Locks:      none
 create or replace function queen.job_get_v1(
     p_queue_id uuid,
@@ -114,7 +114,9 @@ begin
                             coalesce(message."offset", number), c_now) as in_group (status)
                    where queen.group_is_visible_v1(each_group.consumer_group)
                ),
-               queen.job_history_v1(c_group, stored_partition.id, message."offset", c_now),
+               queen.job_history_v1(
+                   c_group, coalesce(rewound.replay_partition_id, stored_partition.id),
+                   coalesce(rewound.replay_offset, message."offset"), c_now),
                (
                    select attempt.payload
                    from queen.job_attempts_v1(
@@ -129,6 +131,10 @@ begin
         from queen.job_json_v1(c_group, source, id, number, c_now) as shown (status),
              queen.job_message_v1(c_group, source, id, number) as message,
              queen.job_partition_v1(message.partition_id) as stored_partition (id)
+             left join queen.flow_jobs rewound
+                 on source = 'timer'
+                     and rewound.message_id = id
+                     and rewound.rewound_from is not null
         where shown.status is not null;
     end if;
 end

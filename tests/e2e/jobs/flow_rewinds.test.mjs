@@ -52,7 +52,10 @@ describe('the jobs of a flow that come again', { concurrency: 4 }, () => {
             const flow = await completed(ONE);
             await rewind(flow);
             await flow.is({ a: 'open', b: 'held', c: 'held' });
-            for (const place of [{}, { offset: 1 }]) assert.equal((await flow.jobs.get('b', place)).json.state, 'held');
+            for (const place of [{}, { offset: 1 }]) {
+                const { state, history } = (await flow.jobs.get('b', place)).json;
+                assert.deepEqual([state, history.map(({ outcome }) => outcome)], ['held', ['completed']]);
+            }
             await runsAlone(flow, 'abc');
             await flow.is({});
             assert.deepEqual([(await flow.jobs.list()).json.counts.completed, (await c.queen.pop(flow.queue, G)).status], [3, 204]);
