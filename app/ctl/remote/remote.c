@@ -19,7 +19,7 @@
 #define CHANGE   (OPT(DRY_RUN) | OPT(YES))
 #define CRITERIA (OPT(TRANSACTION_ID) | OPT(HEADER) | OPT(TEXT) | OPT(FROM) | OPT(TO))
 #define TIMING   (OPT(CRON) | OPT(EVERY) | OPT(TIMEZONE))
-#define JOB      (CURSOR | OPT(OFFSET) | OPT(CREATED_AT))
+#define JOB      (CURSOR | OPT(OFFSET))
 #define JOBS     (OPT(GROUP) | OPT(STATE) | OPT(LIMIT) | OPT(AFTER))
 /* resume never asks, but a script may add --yes to whatever why suggests. */
 #define SETTING (OPT(OVERRIDE) | OPT(YES))
@@ -85,15 +85,22 @@ static const struct remote {
     {"schedule", "resume", command_schedule_resume, {2, 2, OPT(DRY_RUN), 0, {0}}},
     {"schedule", "run", command_schedule_run, {2, 2, OPT(DRY_RUN) | OPT(TRANSACTION_ID), 0, {0}}},
     {"jobs", "list", command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},
-    {"jobs", "show", command_jobs_show, {1, OPTIONS_ANY_NUMBER, JOB, 0, {OPT(CANCELLED_ID)}}},
+    {"jobs",
+     "show",
+     command_jobs_show,
+     {1, OPTIONS_ANY_NUMBER, JOB, 0, {OPT(CANCELLED_ID), OPT(CREATED_AT)}}},
     {"jobs",
      "run",
      command_jobs_run,
-     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(CAUSE)}}},
+     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(CAUSE), OPT(CREATED_AT)}}},
     {"jobs",
      "cancel",
      command_jobs_cancel,
-     {1, OPTIONS_ANY_NUMBER, JOB | OPT(STATE) | CHANGE, 0, {OPT(RUNNING), OPT(CAUSE)}}},
+     {1,
+      OPTIONS_ANY_NUMBER,
+      JOB | OPT(STATE) | CHANGE,
+      0,
+      {OPT(RUNNING), OPT(CAUSE), OPT(CREATED_AT)}}},
     {"jobs",
      "move",
      command_jobs_move,
@@ -101,7 +108,7 @@ static const struct remote {
       OPTIONS_ANY_NUMBER,
       JOB | OPT(STATE) | OPT(LIMIT) | OPT(AFTER),
       0,
-      {OPT(DELAY) | OPT(AT)}}},
+      {OPT(DELAY) | OPT(AT), OPT(CREATED_AT)}}},
     {"jobs", "progress", command_jobs_progress, {0, 1, JOBS, 0, {OPT(PARTITION)}}},
     /* Any other word is a queue. */
     {"jobs", NULL, command_jobs_list, {1, 1, JOBS, 0, {OPT(PARTITION)}}},
