@@ -105,7 +105,7 @@ describe("a group's progress in a queue", { concurrency: 12 }, () => {
         assertError(await c.queen.get(`${route(queue)}?sort=size`), 400, /sort must be lag, time or name/);
         assertError(await c.queen.get(`${route(queue)}?limit=x`), 400, /limit/);
         assertError(await c.queen.get(`${route(queue)}/lag?minutes=x`), 400, /minutes/);
-        assert.match((await c.queen.get(`${route(queue)}/lag?minutes=1441`)).headers['queen-warning'], /minutes.*1,?440/);
+        assertError(await c.queen.get(`${route(queue)}/lag?minutes=1441`), 400, /minutes.*1,?440/);
         await ok(c.queen.request('DELETE', route(queue)));
         for (const target of [route(queue), route(queue, 'unknown'), route(unique())]) {
             for (const rest of ['', '/lag']) assertError(await c.queen.get(target + rest), 404, /not found/);

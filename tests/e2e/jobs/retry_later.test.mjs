@@ -310,13 +310,14 @@ describe('delaySeconds of an ack', { concurrency: 4 }, () => {
         }
     }
 
-    it('warns about a value that it adjusts', async () => {
+    it('refuses a value outside its range, and leaves the lease', async () => {
         const queue = await make(['x'], { retryMode: 'inOrder' });
-        for (const [status, delaySeconds, warning] of [['retry', -1, /raised/], ['retry', 1e12, /lowered/]]) {
-            const answer = await c.queen.ack(ackOf((await c.queen.take(queue, ['x'])).messages[0], status, { delaySeconds }));
-            assert.equal(answer.json[0].success, true);
-            assert.match(answer.headers['queen-warning'], warning);
+        const [message] = (await c.queen.take(queue, ['x'])).messages;
+        for (const delaySeconds of [-1, 1e12]) {
+            const answer = await c.queen.ack(ackOf(message, 'retry', { delaySeconds }));
+            assert.deepEqual([answer.status, /delaySeconds must be from 0/.test(answer.text)], [400, true]);
         }
+        assert.equal((await c.queen.ack(ackOf(message, 'completed'))).json[0].success, true);
     });
 });
 
