@@ -9,4 +9,11 @@
  */
 
 /** @type {Entry[]} */
-export const ADMITTED = [];
+export const ADMITTED = [
+    {
+        file: 'tests/e2e/docs/statements.test.mjs',
+        test: 'a cancel reaches all jobs with its id, unless it has an offset',
+        error: /strictly deep-equal/,
+        changelog: 'A cancel by id ends one job',
+    },
+];

@@ -126,13 +126,13 @@ describe('as the manual says,', { concurrency: true }, () => {
         assert.equal((await c.queen.get(`/api/v1/jobs/${queue}`)).json.counts.completed, 3);
     });
 
-    it('a cancel reaches all jobs with its id, unless it has an offset', async () => {
+    it('a cancel reaches one job with its id, which an offset chooses', async () => {
         const queue = await jobQueue({ dedupWindowSeconds: 0 });
         const ready = async () => (await c.queen.get(`/api/v1/jobs/${queue}?state=ready`)).json.jobs.map((job) => job.offset);
         for (let i = 0; i < 3; i++) await c.queen.push(queue, ['a']);
-        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, JSON.parse(quoted('docs/job-rules.md', /with the cancel, as in `(.+?)`/)));
+        await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, JSON.parse(quoted('docs/job-rules.md', /from the list of jobs, as in `(.+?)`/)));
         assert.deepEqual(await ready(), [0, 2]);
         await c.queen.post(`/api/v1/jobs/${queue}/a/cancel`, {});
-        assert.deepEqual(await ready(), []);
+        assert.equal((await ready()).length, 1);
     });
 });
