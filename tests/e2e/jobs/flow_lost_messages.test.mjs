@@ -117,7 +117,7 @@ describe('a job whose replay is held', () => {
             const flow = await heldReplay(jobHistory);
             await flow.ack(flow.next);
             await rewind(flow, 'g');
-            for (const [id, group] of [['b', G], ['b', H], ['a', H], ['a', G]]) await flow.ack(await flow.take(id, group));
+            for (const [id, group] of [['b', G], ['b', H], ['a', G], ['a', H]]) await flow.ack(await flow.take(id, group));
             await flow.is({});
         });
     }
