@@ -10,12 +10,12 @@
 
 #include <libpq-fe.h>
 
-/* How the database differs from this release. */
-/* The table of the files, or NULL. It is called schema_functions until the step that applies the
- * functions. /health of earlier releases reads that name, and so fails from then on. */
+/* The table of the files, or NULL. In a stored schema or a backup, it is called schema_functions
+ * until migrate has applied the functions. */
 #define FUNCTION_FILES_SQL                                                                         \
     "coalesce(to_regclass('queen.function_files'), to_regclass('queen.schema_functions'))"
 
+/* How the database differs from this release. */
 struct functions_plan {
     PGresult *recorded; /* queen.function_files */
     bool newer;         /* its functions belong to a newer release; the counts are then 0 */
