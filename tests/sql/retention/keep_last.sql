@@ -87,6 +87,21 @@ select pg_temp.retain(), queen.log_deleted_purge_v1(1000, 1000) from generate_se
 select is_empty(format('select from queen.log_spared where partition_id = %1$L union all select from queen.log_segments where partition_id = %1$L', :'deleted'),
                 'nothing is left of a deleted queue');
 
+-- The upgrade marks every spared partition as having a surplus.
+\o /dev/null
+select pg_temp.fill('exact', '{"maxWaitTimeSeconds": 60, "retentionKeepLast": 2}');
+select pg_temp.fill('mixed', '{"maxWaitTimeSeconds": 60, "retentionKeepLast": 3}');
+select pg_temp.retain();
+update queen.log_spared set has_surplus = partition_id in (pg_temp.pid('exact'), pg_temp.pid('mixed'));
+select queen.log_surplus_cut_v1(
+    array_agg(source_id), array_agg(partition_id), array_agg(before), array_agg(digest),
+    array_agg(case when blob is not null then 'b'::bytea end), array_agg(case when blob is not null then 'c'::bytea end))
+from queen.log_surplus_segments_v1();
+\o
+select is(pg_temp.kept('exact') || ' ' || pg_temp.kept('mixed'), 'd,e c,d,e', 'a marked partition loses only its surplus');
+select is(array[pg_temp.is_spared('exact'), pg_temp.is_spared('mixed'), exists (select from queen.log_spared where has_surplus)], '{t,t,f}',
+          'and is then spared without the mark');
+
 -- Reports
 \o /dev/null
 select pg_temp.fill('held', '{"retentionEnabled": true, "completedRetentionSeconds": 60, "retentionKeepLast": 3}');
