@@ -190,8 +190,8 @@ void metrics_handle_prometheus(const struct route_call *c)
     scrape->job.build = scrape_build;
     scrape->job.done = scrape_done;
     scrape->job.deadline_ms = loop_now_ms(w->loop) + named_timer_ms("scrape", DATABASE_DEADLINE_MS);
-    if (pg_lane_connected(w->admin_lane))
-        pg_lane_submit(w->admin_lane, &scrape->job);
-    else
+    if (pg_lane_in_outage(w->admin_lane))
         scrape_done(&scrape->job, &(struct pg_outcome){.status = PG_NOT_SENT});
+    else
+        pg_lane_submit(w->admin_lane, &scrape->job);
 }

@@ -1,6 +1,7 @@
 // The Prometheus counters of the messages that queues have stored, and groups have completed and failed.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { useFarHost } from '../../lib/far_host.mjs';
 import { signal } from '../../lib/instance.mjs';
@@ -232,8 +233,19 @@ describe('the counters of queues and groups', () => {
         const queue = await filled('ab');
         await (await take(queue, 'ab')).ack([['a', 'completed'], ['b', 'failed']]);
         signal([...c.instance.pids().worker, ...c.instance.pids().flusher], 'SIGKILL');
-        await until(async () => (await c.queen.get('/health')).status === 200, 'the worker is replaced');
+        await until(async () => (await shown(queue))[0] !== undefined, 'the worker is replaced');
         await expect(queue, [2, 1, 1]);
+    });
+
+    it('are in a scrape that a new worker takes before it has connected', async () => {
+        const queue = await filled('ab');
+        await expect(queue, [2, undefined, undefined]);
+        await until(async () => {
+            const workers = c.instance.pids().worker;
+            signal(workers, 'SIGKILL');
+            await until(() => workers.every((pid) => !existsSync(`/proc/${pid}`)), 'the worker has ended');
+            return (await shown(queue))[0] === 2;
+        }, 'the first scrape of a new worker is whole');
     });
 
     it('end with their group and their queue', async () => {
