@@ -49,31 +49,33 @@ begin
     -- 1. Move each cursor whose lease is held, and lease its next message if there is one to offer.
     with advanced as (
         update queen.log_consumers consumer
-        set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
-             attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
-             released_worker, released_from, released_end, released_upto, released_signal,
-             released_offset, released_leased_at, released_head)
+        set committed = ack.upto,
+            total_consumed = consumer.total_consumed + p_counts[ack.ord],
+            (batch_end, worker_id, lease_expires_at, lease_acquired_at, attempt_offset,
+             attempt_count, handoff_from, released_at, batch_retry_count, released_worker,
+             released_from, released_end, released_upto, released_signal, released_offset,
+             released_leased_at, released_head)
                 = (
                     select *
                     from queen.cursor_acked_v1(
-                        row(consumer.*), v_now, ack.upto, p_counts[ack.ord], ack.next_worker,
+                        row(consumer.*), v_now, ack.upto, ack.next_worker,
                         next_message.lease_seconds)
                 ),
             last_change = case
                 when ack.upto < consumer.batch_end then consumer.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            completed = consumer.completed + queen.cursor_completes_v1(row(consumer.*), ack.upto),
+            completed = consumer.completed + queen.cursor_completes_v1(consumer, ack.upto),
             last_error = queen.nack_error_v1(consumer.last_error, ack.upto),
             generation = queen.generation_after_v1(consumer.generation, consumer.total_consumed),
-            shelved = queen.log_unshelve_v1(row(consumer.*))
+            shelved = queen.log_unshelve_v1(consumer)
         from (
             select input.pid, input.ord::int,
                    p_groups[input.ord] as consumer_group,
                    p_ends[input.ord] as upto,
                    p_next_workers[input.ord] as next_worker
             from unnest(p_pids) with ordinality as input (pid, ord)
-            order by input.pid, consumer_group, input.ord
+            order by input.pid, consumer_group, ord
         ) as ack
         cross join lateral queen.log_cursor_row_v1(ack.pid, ack.consumer_group) as cursor_row
         -- Find the next message, if a pop waits and its segment is small.

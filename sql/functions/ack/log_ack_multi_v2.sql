@@ -36,27 +36,29 @@ declare
 begin
     for ordinal, released, v_renewal_is_due in
         update queen.log_consumers c
-        set (committed, total_consumed, batch_end, worker_id, lease_expires_at, lease_acquired_at,
-             attempt_offset, attempt_count, handoff_from, released_at, batch_retry_count,
-             released_worker, released_from, released_end, released_upto, released_signal,
-             released_offset, released_leased_at, released_head)
+        set committed = i.upto,
+            total_consumed = c.total_consumed + p_counts[i.ord],
+            (batch_end, worker_id, lease_expires_at, lease_acquired_at, attempt_offset,
+             attempt_count, handoff_from, released_at, batch_retry_count, released_worker,
+             released_from, released_end, released_upto, released_signal, released_offset,
+             released_leased_at, released_head)
                 = (
                     select *
-                    from queen.cursor_acked_v1(row(c.*), v_now, i.upto, p_counts[i.ord], null, null)
+                    from queen.cursor_acked_v1(row(c.*), v_now, i.upto, null, null)
                 ),
             last_change = case
                 when i.upto < c.batch_end then c.last_change
                 else nextval('queen.log_cursor_changes')
             end,
-            completed = c.completed + queen.cursor_completes_v1(row(c.*), i.upto),
+            completed = c.completed + queen.cursor_completes_v1(c, i.upto),
             last_error = queen.nack_error_v1(c.last_error, i.upto),
             generation = queen.generation_after_v1(
                 c.generation, c.total_consumed, p_counts[i.ord]),
-            shelved = queen.log_unshelve_v1(row(c.*))
+            shelved = queen.log_unshelve_v1(c)
         from (
             select u.pid, u.ord::int, p_groups[u.ord] as consumer_group, p_ends[u.ord] as upto
             from unnest(p_pids) with ordinality as u (pid, ord)
-            order by u.pid, consumer_group, u.ord
+            order by u.pid, consumer_group, ord
         ) as i
         cross join lateral queen.log_cursor_row_v1(i.pid, i.consumer_group) as r
         where c.ctid = r.place

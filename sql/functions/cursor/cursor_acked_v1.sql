@@ -1,9 +1,10 @@
--- cursor_acked_v1: a cursor's columns after the next p_count messages of its lease were completed,
--- up to p_upto.
+-- cursor_acked_v1: a cursor's lease and last ack, after the next messages of its batch were
+-- completed. The caller moves committed and total_consumed.
 --
--- Parameters: p_next_worker, p_next_seconds  a lease of the message after the batch;
+-- Parameters: p_upto  the last completed offset, at most the batch's end
+--             p_next_worker, p_next_seconds  a lease of the message after the batch;
 --                 NULL seconds = none
--- Algorithm:  inside the batch, the position moves, and released_at becomes the ack's time, for
+-- Algorithm:  inside the batch, only released_at changes. It becomes the ack's time, for
 --             cursor_consumed_at_v1.
 --             At its end this is cursor_released_v1, followed by cursor_leased_v1 for the next
 --             lease. The caller grants one only where that rule changes no further column.
@@ -11,13 +12,10 @@ create or replace function queen.cursor_acked_v1(
     p_cursor queen.log_consumers,
     p_now timestamptz,
     p_upto bigint,
-    p_count int,
     p_next_worker text,
     p_next_seconds int
 )
 returns table (
-    committed bigint,
-    total_consumed bigint,
     batch_end bigint,
     worker_id text,
     lease_expires_at timestamptz,
@@ -38,22 +36,32 @@ returns table (
 )
 language sql stable
 as $$
-    select p_upto, p_cursor.total_consumed + p_count, p_cursor.batch_end, p_cursor.worker_id,
-           p_cursor.lease_expires_at, p_cursor.lease_acquired_at, p_cursor.attempt_offset,
-           p_cursor.attempt_count, p_cursor.handoff_from, p_now,
-           p_cursor.batch_retry_count, p_cursor.released_worker, p_cursor.released_from,
-           p_cursor.released_end, p_cursor.released_upto, p_cursor.released_signal,
-           p_cursor.released_offset, p_cursor.released_leased_at, p_cursor.released_head
-    where p_upto < p_cursor.batch_end
-    union all
-    select p_upto, p_cursor.total_consumed + p_count,
-           case when p_next_seconds is not null then p_upto + 1 end,
-           case when p_next_seconds is not null then p_next_worker end,
-           p_now + make_interval(secs => p_next_seconds),
-           case when p_next_seconds is not null then p_now end,
-           case when p_next_seconds is not null then p_upto + 1 end,
-           (p_next_seconds is not null)::int, null, p_now, 0, p_cursor.worker_id,
-           greatest(p_cursor.attempt_offset, p_cursor.committed + 1),
-           p_upto, p_upto, null, null, p_cursor.lease_acquired_at, p_cursor.attempt_offset
-    where p_upto = p_cursor.batch_end;
+    select
+        case when ack.is_partial then p_cursor.batch_end
+             when p_next_seconds is not null then p_upto + 1 end,
+        case when ack.is_partial then p_cursor.worker_id
+             when p_next_seconds is not null then p_next_worker end,
+        case when ack.is_partial then p_cursor.lease_expires_at
+             else p_now + make_interval(secs => p_next_seconds) end,
+        case when ack.is_partial then p_cursor.lease_acquired_at
+             when p_next_seconds is not null then p_now end,
+        case when ack.is_partial then p_cursor.attempt_offset
+             when p_next_seconds is not null then p_upto + 1 end,
+        case when ack.is_partial then p_cursor.attempt_count
+             else (p_next_seconds is not null)::int end,
+        case when ack.is_partial then p_cursor.handoff_from end,
+        p_now,
+        case when ack.is_partial then p_cursor.batch_retry_count else 0 end,
+        case when ack.is_partial then p_cursor.released_worker else p_cursor.worker_id end,
+        case when ack.is_partial then p_cursor.released_from
+             else greatest(p_cursor.attempt_offset, p_cursor.committed + 1) end,
+        case when ack.is_partial then p_cursor.released_end else p_upto end,
+        case when ack.is_partial then p_cursor.released_upto else p_upto end,
+        case when ack.is_partial then p_cursor.released_signal end,
+        case when ack.is_partial then p_cursor.released_offset end,
+        case when ack.is_partial then p_cursor.released_leased_at
+             else p_cursor.lease_acquired_at end,
+        case when ack.is_partial then p_cursor.released_head else p_cursor.attempt_offset end
+    -- Without the offset, each column would start a comparison of its own.
+    from (select p_upto < p_cursor.batch_end as is_partial offset 0) as ack;
 $$;
