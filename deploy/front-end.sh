@@ -113,7 +113,7 @@ find_features() {
     # The forks of nginx have other names, and lack keepalive_min_timeout.
     if [[ $built =~ 'version: nginx/'([0-9.]+) ]] && is_at_least 1.27.4 "${BASH_REMATCH[1]}"; then features+=(SPARE); fi
     if [ "${QUEEN_RATE_LIMIT:-0}" -gt 0 ]; then features+=(RATE); fi
-    if is_on "${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); fi
+    if is_on "${QUEEN_ACCESS_LOG:-}"; then features+=(ACCESSLOG); else features+=(NOLOG); fi
     if is_on "${QUEEN_SQS:-}"; then features+=(SQS); fi
 }
 

@@ -126,6 +126,25 @@ describe('the bundled nginx answers as that of 1.1.0', { skip: skipWithout(RELEA
     });
 });
 
+it('names the line of a write by its route, size and credentials', async (t) => {
+    const bundled = await startBundled(t, null, { QUEEN_MAX_BODY_BYTES: '200000' });
+    const end = 'e'.repeat(22), credentials = `X-Queen-Tenant: acme\r\nAuthorization: Bearer start.${end}\r\n`;
+    for (const [line, ...parts] of [
+        ['push.small..', 'POST', '/api/v1/push', '', '{}'],
+        [`transaction.medium.acme.${end}`, 'POST', '/api/v1/transaction', credentials, ' '.repeat(10000)],
+        ['cycle.large..', 'POST', '/streams/v1/cycle', '', ' '.repeat(100000)],
+        ['ephemeral.small..', 'POST', '/api/v1/ephemeral/push', '', '{}'],
+        [`PUT.small.acme.${end}`, 'PUT', '/api/v1/kv/a/b?c', credentials, '{}'],
+        [undefined, 'POST', '/api/v1/push', `${credentials}Origin: http://page.example\r\n`, '{}'],
+        [undefined, 'POST', '/api/v1/push?a', '', '{}'],
+        [undefined, 'POST', '/api/v1/ack', '', '{}'],
+        [undefined, 'GET', '/api/v1/push'],
+    ]) {
+        assert.deepEqual((await outcomeOf(bundled, request(...parts))).targets, [parts[1]]);
+        assert.equal(recorder.lines.at(-1), line, `${parts[0]} ${parts[1]}`);
+    }
+});
+
 it('a push that a worker took stays of unknown outcome, even if its line has become full', async (t) => {
     const socket = `${dir}/dying.sock`, started = Math.floor(Date.now() / 100);
     const { url, runDir } = await startBundled(t, null, { QUEEN_SOCKET: socket });

@@ -50,9 +50,9 @@ function parseParameters(bytes) {
     return parameters;
 }
 
-/* Resolves to {targets, close()}. It answers "queen", but hangs up on a target that ends in "die". */
+/* Resolves to {targets, lines, close()}. It answers "queen", but hangs up on a target that ends in "die". */
 export async function startRecorder(path) {
-    const targets = [];
+    const targets = [], lines = [];
     const server = net.createServer((socket) => {
         let input = Buffer.alloc(0);
         socket.on('error', () => {}).on('data', (data) => {
@@ -61,8 +61,9 @@ export async function startRecorder(path) {
                 const type = input[1], content = input.subarray(8, 8 + input.readUInt16BE(4));
                 input = input.subarray(8 + content.length + input[6]);
                 if (type === PARAMS && content.length > 0) {
-                    const { REQUEST_METHOD, REQUEST_URI } = parseParameters(content);
+                    const { REQUEST_METHOD, REQUEST_URI, HTTP_QUEEN_LINE } = parseParameters(content);
                     targets.push(REQUEST_METHOD && REQUEST_URI); // empty if a worker would refuse it
+                    lines.push(HTTP_QUEEN_LINE);
                 }
                 if (type !== STDIN || content.length > 0) continue;
                 if (targets.at(-1).endsWith('die')) {
@@ -75,5 +76,5 @@ export async function startRecorder(path) {
         });
     });
     await once(server.listen({ path, writableAll: true }), 'listening');
-    return { targets, close: () => server.close() };
+    return { targets, lines, close: () => server.close() };
 }
