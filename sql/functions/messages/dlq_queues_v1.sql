@@ -18,6 +18,8 @@ as $$
         where p_partition <> ''
     ) as p on true
     where (coalesce(p_queue, '') = '' or q.name = p_queue)
-      and queen.scope_has_v1(q.name)
+      and queen.scope_covers_v1(
+          q.name, (select queen.scope_queues_v1()),
+          (select queen.claim_prefixes_v1(queen.scope_queues_v1())))
       and (coalesce(p_partition, '') = '' or p.id is not null);
 $$;

@@ -27,7 +27,9 @@ begin
         union all
         select * from queen.queues where p_namespace = '' and queues.task = p_task
     ) as queue
-    where queen.scope_has_v1(queue.name)
+    where queen.scope_covers_v1(
+          queue.name, (select queen.scope_queues_v1()),
+          (select queen.claim_prefixes_v1(queen.scope_queues_v1())))
     limit p_limit;
 end
 $$;

@@ -49,7 +49,9 @@ declare
             from queen.queues
             where p_queue <> '' and queues.name = p_queue
         ) as queue
-        where queen.scope_has_v1(queue.name)
+        where queen.scope_covers_v1(
+              queue.name, (select queen.scope_queues_v1()),
+              (select queen.claim_prefixes_v1(queen.scope_queues_v1())))
           and queen.listing_finds_v1(queen.name_plain_v1(queue.name), p_search)
           and (queen.spread_in_effect_v1(queue.spread, queue.lease_scope) < 0
                or exists (

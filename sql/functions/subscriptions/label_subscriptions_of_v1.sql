@@ -25,5 +25,7 @@ as $$
         offset 0
     ) as subscription
     where subscription.claim is null
-      or queen.claim_covers_v1(subscription.claim, queen.name_plain_v1(p_queue.name));
+      or queen.claim_covers_v1(
+          subscription.claim, queen.claim_prefixes_v1(subscription.claim),
+          queen.name_plain_v1(p_queue.name));
 $$;

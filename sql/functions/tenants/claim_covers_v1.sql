@@ -1,17 +1,9 @@
--- claim_covers_v1: whether a token's queues claim covers a plain name. A final * marks a prefix.
-create or replace function queen.claim_covers_v1(p_claim jsonb, p_plain text)
+-- claim_covers_v1: whether a token's queues claim covers a plain name.
+--
+-- Parameters: p_prefixes  claim_prefixes_v1 of the claim. Only a name that is not listed needs it.
+create or replace function queen.claim_covers_v1(p_claim jsonb, p_prefixes text[], p_plain text)
 returns boolean
-language plpgsql immutable
+language sql immutable
 as $$
-begin
-    return exists (
-        select
-        from jsonb_array_elements_text(p_claim) as entry (pattern)
-        where case
-                  when right(entry.pattern, 1) = '*'
-                      then starts_with(p_plain, left(entry.pattern, -1))
-                  else p_plain = entry.pattern
-              end
-    );
-end
+    select (p_claim ? p_plain or p_plain ^@ any (p_prefixes)) is true;
 $$;

@@ -6,10 +6,6 @@ create or replace function queen.scope_has_v1(p_stored text)
 returns boolean
 language sql stable
 as $$
-    select case
-        when queen.name_tenant_v1(p_stored) <> queen.scope_tenant_v1() then false
-        when octet_length(queen.scope_v1()) > 36
-            then queen.scope_claims_v1(queen.name_plain_v1(p_stored))
-        else true
-    end;
+    select queen.scope_covers_v1(
+        p_stored, queen.scope_queues_v1(), queen.claim_prefixes_v1(queen.scope_queues_v1()));
 $$;

@@ -10,5 +10,9 @@ language sql stable
 as $$
     select queues.*
     from queen.queues
-    where queues.filter_of is null and (p_all_tenants or queen.scope_has_v1(queues.name));
+    where queues.filter_of is null
+      and (p_all_tenants
+           or queen.scope_covers_v1(
+               queues.name, (select queen.scope_queues_v1()),
+               (select queen.claim_prefixes_v1(queen.scope_queues_v1()))));
 $$;
