@@ -139,5 +139,22 @@ select cmp_ok(large.history_step, '<=', small.history_step + 30, 'and a step thr
 select pg_temp.write(tenant, array['p' || n]) from generate_series(1, 30) as n, unnest('{5,6}'::int[]) as tenant \g /dev/null
 select is(pg_temp.catch_up(6, 2), pg_temp.catch_up(5, 2), 'and so do writes to more partitions than a step takes');
 
+-- The entries that a filter passes over cost no look-up each.
+create function pg_temp.lookups(p_tenant int, p_queues text[], p_partitions text[]) returns bigint language plpgsql as $$
+declare
+    c_scans constant text := $q$ select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(queues|log_partitions|log_catalog)' $q$;
+    v_before bigint;
+    v_after bigint;
+begin
+    perform set_config('queen.scope', pg_temp.tenant(p_tenant)::text, true);
+    execute c_scans into v_before;
+    perform from queen.feed_state_v1(pg_temp.tenant(p_tenant)) as state,
+        queen.feed_page_v1(state.tenant, 1, state.last_position, row(p_queues, null, p_partitions, null, null, null, null), 1000, 9999);
+    execute c_scans into v_after;
+    return v_after - v_before;
+end $$;
+select cmp_ok(pg_temp.lookups(6, queues, partitions), '<=', pg_temp.lookups(5, queues, partitions) + 40, what || ' takes a few look-ups for each chunk')
+from (values ('{rare}'::text[], null::text[], 'a page of another queue'), (null, '{p1}', 'a page of one partition')) as filter (queues, partitions, what);
+
 select * from finish();
 rollback;
