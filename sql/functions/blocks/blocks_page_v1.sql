@@ -7,19 +7,20 @@ create or replace function queen.blocks_page_v1(p_search text, p_limit int, p_of
 returns text
 language sql stable
 as $$
-    with matching as (
-        select block, row_number() over (order by block.created_at desc, block.sub) as place
+    with matching as not materialized (
+        select block.*
         from queen.blocks block
-        where block.tenant = queen.scope_tenant_v1()::uuid
+        where block.tenant = (select queen.scope_tenant_v1()::uuid)
           and block.sub <> ''
           and strpos(block.sub, p_search collate "C") > 0
           and (block.ends_at > now()) is not false
     )
     select json_build_object(
         'blocks', coalesce(
-            json_agg(queen.block_json_v1(matching.block) order by matching.place)
-                filter (where matching.place - p_offset between 1 and p_limit),
+            json_agg(queen.block_json_v1(row(page.*)) order by page.created_at desc, page.sub),
             '[]'),
-        'total', count(*))::text
-    from matching;
+        'total', (select count(*) from matching))::text
+    from (
+        select * from matching order by created_at desc, sub limit p_limit offset p_offset
+    ) as page;
 $$;

@@ -26,6 +26,13 @@ insert into queen.blocks (tenant, sub) select :'tenant', n from generate_series(
 select lives_ok(format('select queen.block_put_v1(%L, %L, 60, %3$L, %3$L)', :'tenant', 'a', ''));
 select throws_like(format('select queen.block_put_v1(%L, %L, 0, %3$L, %3$L)', :'tenant', 'b', ''),
                    '%limit is 10000%');
+set work_mem = '64kB';
+set temp_file_limit = 0;
+select set_config('queen.scope', :'tenant', false) \g /dev/null
+select lives_ok($$ select queen.blocks_page_v1('', 20, 0) $$, 'a page keeps only its own rows');
+reset queen.scope;
+reset temp_file_limit;
+reset work_mem;
 select is(pg_temp.rows_read('blocks',
                             format('select * from queen.blocks_list_v1(%s)', pg_temp.digest())),
           0::numeric, 'a poll reads no block while the list is unchanged');
