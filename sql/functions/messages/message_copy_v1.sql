@@ -18,13 +18,20 @@ language plpgsql stable
 rows 1
 set enable_seqscan = off set enable_bitmapscan = off set plan_cache_mode = force_generic_plan
 as $$
+declare
+    c_group constant text := queen.filter_group_v1(p_place);
+    v_copy record;
 begin
+    select * into v_copy
+    from queen.filter_copies_v1(p_partition_id, p_offset) as copy
+    where copy.consumer_group = c_group;
+    if not found then
+        return;
+    end if;
     return query
-    select copy.partition_id, copy."offset", member.group_id, member.committed, member.cursor,
+    select v_copy.partition_id, v_copy."offset", member.group_id, member.committed, member.cursor,
            queen.group_start_time_v1(member.group_id)
-    from queen.filter_copies_v1(p_partition_id, p_offset) as copy,
-         queen.log_partition_v1(copy.partition_id) as part,
-         queen.log_cursors_v1(row(part.*)) as member
-    where copy.consumer_group = queen.filter_group_v1(p_place);
+    from queen.log_partition_v1(v_copy.partition_id) as part,
+         queen.log_cursors_v1(row(part.*)) as member;
 end
 $$;

@@ -111,26 +111,44 @@ begin
         from (select * from unnest(v_pids, v_bases, v_offsets, v_times) as t (pid, base, off, at)
               order by t.at desc, t.pid, t.off desc limit p_limit offset p_offset) as u
         window w as (order by u.at desc, u.pid, u.off desc)
-    ), bytes as (
-        select p.pid, p.base, coalesce(sum(queen.log_segment_size_v1(s.blob)) over (order by p.n rows between unbounded preceding and 1 preceding),
-                        0) <= c_blob_bytes as fits
+    ), sized as (
+        select p.*,
+               case when p.first then (
+                   select queen.log_segment_size_v1(s.blob)
+                   from queen.log_segments s
+                   where s.partition_id = p.pid and s.base_offset = p.base
+               ) end as bytes
         from page p
-        join queen.log_segments s on s.partition_id = p.pid and s.base_offset = p.base
-        where p.first
-    ), standing as materialized (
-        select t.pid, m.* from (select p.pid, array_agg(p.off) as offsets from page p group by p.pid) as t
-        cross join lateral queen.messages_standing_v1(t.pid, t.offsets) as m
+        offset 0
+    ), parts as (
+        select t.pid, array_agg(t.off) as offsets, array_agg(t.base) as bases,
+               array_agg(t.at) as times, array_agg(t.n) as places,
+               array_agg(t.first and t.before <= c_blob_bytes) as with_blob
+        from (
+            select sized.*, coalesce(sum(sized.bytes) over earlier, 0) as before
+            from sized
+            window earlier as (order by sized.n rows between unbounded preceding and 1 preceding)
+        ) as t
+        group by t.pid
     )
-    select g.pid, queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task, q.priority, g.base, g.off, g.at,
+    select g.pid, named.*, g.bases[k.i], m."offset", g.times[k.i],
            m.status, m.consumed_by, m.total_groups, m.lease_expires_at,
-           case when g.first and b.fits then
-               (select s.blob from queen.log_segments s where s.partition_id = g.pid and s.base_offset = g.base) end,
+           case when g.with_blob[k.i] then (
+               select s.blob
+               from queen.log_segments s
+               where s.partition_id = g.pid and s.base_offset = g.bases[k.i]
+           ) end,
            coalesce(queen.job_facts_json_v1(m.job)::text, '')
-    from page g
-    join standing m on m.pid = g.pid and m."offset" = g.off
-    cross join lateral queen.log_catalog_v1(g.pid) as lp
-    join queen.queues q on q.id = lp.queue_id
-    left join bytes b on b.pid = g.pid and b.base = g.base
-    order by g.n;
+    from parts g
+    cross join lateral (
+        select queen.partition_label_v1(lp.name), queen.name_plain_v1(q.name), q.namespace, q.task,
+               q.priority
+        from queen.log_catalog_v1(g.pid) as lp
+        join queen.queues q on q.id = lp.queue_id
+        offset 0
+    ) as named
+    cross join lateral queen.messages_standing_v1(g.pid, g.offsets) as m
+    cross join lateral (select array_position(g.offsets, m."offset") offset 0) as k (i)
+    order by g.places[k.i];
 end
 $$;

@@ -8,7 +8,7 @@
 --             p_is_delayed  delayedProcessing holds it
 --             NULL counts as false.
 -- Algorithm:  a row outweighs the cursor. A row at infinity that has not ended only marks a dead
---             letter (job_is_filed_v1).
+--             letter (job_is_filed_v1). A new bound for p_offset also joins state_edges_v1.
 create or replace function queen.message_state_v1(
     p_offset bigint,
     p_cursor queen.log_consumers,

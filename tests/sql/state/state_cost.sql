@@ -76,5 +76,48 @@ select pg_temp.consume('groups', 'g' || n) from generate_series(1, 50) as n \g /
 select ok(many.reads <= one_group.reads + 50 * 10, format('200 messages: %s reads with one group, %s with 51', one_group.reads, many.reads))
 from one_group, pg_temp.list('groups', '', 200) as many;
 
+-- PostgreSQL does not inline a function with a setting, so it counts the calls.
+alter function queen.message_state_v1 set jit = off;
+set local track_functions = 'all';
+create function pg_temp.verdicts(p_queue text, p_limit int) returns bigint language plpgsql as $$
+declare
+    c_before constant bigint := coalesce(pg_stat_get_xact_function_calls('queen.message_state_v1'::regproc), 0);
+begin
+    perform pg_temp.list(p_queue, '', p_limit);
+    return pg_stat_get_xact_function_calls('queen.message_state_v1'::regproc) - c_before;
+end $$;
+select is(pg_temp.verdicts('groups', 200), pg_temp.verdicts('groups', 20), 'messages in the same state share one verdict of each group');
+
+-- Each queue has another kind of edge.
+select pg_temp.fill(name, 12), pg_temp.pop(name, 'w', 3, p_auto => true)
+from unnest('{passed,running,expired,failing,pausing,aside,given_up,early,removed,dead,row,started}'::text[]) as name \g /dev/null
+select pg_temp.pop(name, 'w', 4) from unnest('{running,expired}'::text[]) as name \g /dev/null
+select pg_temp.expire('expired') \g /dev/null
+update queen.log_consumers set failed_offset = 6, batch_retry_count = 1 where partition_id = pg_temp.pid('failing');
+update queen.log_consumers set released_signal = 'retry', released_offset = 3, released_at = now() + interval '1 hour' where partition_id = pg_temp.pid('pausing');
+update queen.log_consumers set set_aside = '{[5,7),[9,10)}' where partition_id = pg_temp.pid('aside');
+update queen.log_consumers set given_up = '{[1,2)}' where partition_id = pg_temp.pid('given_up');
+update queen.log_partitions set log_start = 7 where id = pg_temp.pid('removed');
+insert into queen.log_dlq (queue_id, partition_id, consumer_group, "offset", message_id, transaction_id, payload, created_at, error)
+select queue_id, id, 'g', 1, gen_random_uuid(), 't', 'x', now(), 'broken' from queen.log_partitions where id = pg_temp.pid('dead');
+update queen.log_consumers set jobs_floor = now() where partition_id = pg_temp.pid('row');
+insert into queen.log_jobs (group_id, partition_id, "offset", due_at)
+select queen.log_group_id_v1(queue_id, 'g'), id, 1, now() + interval '1 hour' from queen.log_partitions where id = pg_temp.pid('row');
+-- The groups of these two start after 12 messages. One has passed the next 12, and the other has consumed some earlier ones.
+select pg_temp.fill(name, 12) from unnest('{early,started}'::text[]) as name \g /dev/null
+update queen.log_groups set cursors_from = (select created_at from queen.log_head_v1(pg_temp.pid(name), 12))
+from queen.queues where queues.id = queue_id and name in ('early', 'started');
+update queen.log_consumers set committed = 23, total_consumed = 3 where partition_id = pg_temp.pid('started');
+update queen.log_consumers set committed = 10, total_consumed = 5 where partition_id = pg_temp.pid('early');
+
+select ok(count(distinct together.status) > 1 and bool_and(together is not distinct from alone),
+          format('%s: a run has the standing of each of its messages (%s)', kind, string_agg(distinct together.status, ', ')))
+from unnest('{passed,running,expired,failing,pausing,aside,given_up,early,removed,dead,row,started}'::text[]) as kind,
+     queen.log_partition_v1(pg_temp.pid(kind)) as part,
+     lateral (select array(select generate_series(case kind when 'early' then 11 else part.last_offset end, 0, -1))) as asked (offsets),
+     queen.messages_standing_v1(part.id, asked.offsets) as together,
+     queen.messages_standing_v1(part.id, array[together."offset"]) as alone
+group by kind;
+
 select * from finish();
 rollback;
