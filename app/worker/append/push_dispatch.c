@@ -10,13 +10,11 @@ enum {
     FLUSH_FULL_BYTES = 128 * 1024,      /* waiting: larger flushes save nothing more */
     FLUSH_MAX_BYTES = 16 * 1024 * 1024, /* frames of one transaction; one segment may be larger */
     TURN_PATIENCE_MS = 50,              /* for another worker; then PostgreSQL's locks decide */
-    CONTESTED_VOUCHED_MAX = 16, /* messages; push_gaps_v2 would often decline a larger segment */
 };
 
 static bool push_segment_is_vouched(struct worker *w, struct push_segment *s)
 {
-    if (s->search || !w->settings.dedup_cache ||
-        (s->count > CONTESTED_VOUCHED_MAX && loop_now_ms(w->loop) < w->push->contested_until_ms))
+    if (s->search || !w->settings.dedup_cache)
         return false;
     struct store_segment view = push_segment_view(s);
     s->vouch = store_vouch(push_store(w), &view);
@@ -62,11 +60,16 @@ static void push_tell_waiting(struct push_fusion *fusion)
     fusion->waiting_slots = 0;
 }
 
-/* Small pushes gather while a flush is in flight; large ones make the next one meanwhile. */
+/* Small pushes gather while a flush is in flight; large ones make the next one meanwhile. They too
+ * gather while another host writes to the same partitions, because that host's flush is the one
+ * that overlaps, and a third would mostly wait for locks. */
 static bool push_may_fire(struct push_fusion *fusion)
 {
-    return (fusion->waiting_bytes >= FLUSH_FULL_BYTES && pg_lane_has_idle(fusion->w->push_lane)) ||
-           pacer_may_start(&fusion->pacer, fusion->w->push_lane);
+    struct worker *w = fusion->w;
+    bool is_full = fusion->waiting_bytes >= FLUSH_FULL_BYTES &&
+                   loop_now_ms(w->loop) >= fusion->contested_until_ms;
+    return (is_full && pg_lane_has_idle(w->push_lane)) ||
+           pacer_may_start(&fusion->pacer, w->push_lane);
 }
 
 void push_dispatch(struct worker *w)

@@ -65,8 +65,7 @@ struct push_segment *push_partition_take(struct push_fusion *fusion, struct push
 void push_turn_end(struct worker *w, struct push_partition *p);
 /* The segment's transaction has ended, so the partition's next segment may go. */
 void push_segment_landed(struct worker *w, struct push_segment *s);
-/* Others are writing to the same partitions. For a moment, large segments skip the attempt
- * without a search, which would be turned down. */
+/* Others are writing to the same partitions. For a moment, pushes gather for longer. */
 void push_fusion_contested(struct worker *w);
 
 /* Whether others did so lately. A flush without a search then has SQL check what they appended. */

@@ -9,9 +9,9 @@
 #include "worker/ack/ack_tokens.h"
 #include "worker/append/push_prepare.h"
 #include "worker/core/group_activity.h"
-#include "worker/kv/kv_audit.h"
 #include "worker/items/flow_params.h"
 #include "worker/items/item_render.h"
+#include "worker/kv/kv_audit.h"
 #include "worker/wait/wake.h"
 
 /* The results that no answer has used yet. */
@@ -19,26 +19,41 @@ struct committed {
     struct json_iter kv, timers, acks;
 };
 
+/* The hashes that others have stored before a push, in the request's arena. */
+static struct slice read_told(const struct transaction *t, struct json_value told)
+{
+    struct slice text;
+    struct err err;
+    if (told.type != JSON_STRING || !json_string(told, request_arena(t->r), &text, &err))
+        return (struct slice){0};
+    uint8_t *hashes = arena_alloc(request_arena(t->r), text.n / 2);
+    if (!hex_decode(text, hashes))
+        die("log_transaction_call_v3 tells hashes that are not hexadecimal");
+    return (struct slice){(const char *)hashes, text.n / 2};
+}
+
 /* Where a push went. Returns whether the dedup index may learn from it: not from the record of an
  * earlier try, which was given another vouch. */
 static bool read_push(const struct transaction *t, struct json_value push, struct dedup_news *news)
 {
-    struct json_value id, base, created, accepted, unknown, behind;
+    struct json_value id, base, created, accepted, unknown, behind, told;
     const struct json_field fields[] = {{"id", &id},
                                         {"base", &base},
                                         {"atUs", &created},
                                         {"accepted", &accepted},
                                         {"unknownUs", &unknown},
-                                        {"behind", &behind}};
+                                        {"behind", &behind},
+                                        {"told", &told}};
     struct slice text;
     struct err err;
     *news = (struct dedup_news){0};
-    if (!json_pick(push, fields, 6, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
+    if (!json_pick(push, fields, 7, &err) || !json_string(id, request_arena(t->r), &text, &err) ||
         !uuid_read(text, &news->partition_id) || !json_int64(base, &news->base))
         die("log_transaction_call_v3 does not say where a push went");
     bool has_time = json_int64(created, &news->created_us);
     news->accepted = accepted.type == JSON_TRUE;
     news->behind = behind.type == JSON_TRUE;
+    news->told = read_told(t, told);
     return !t->pg.unsettled && json_present(accepted) && has_time &&
            (news->accepted || json_int64(unknown, &news->unknown_us));
 }

@@ -145,7 +145,14 @@ begin
                     having sum(hash_row.end_offset - hash_row.base_offset + 1)
                               = max(hash_row.end_offset) - min(hash_row.base_offset) + 1
                 ) as ahead
-                cross join generate_series(1, length(leased.hashes), 16) as wanted (first_byte)
+                -- If they are just the next ones, in order, the first and the last stand for all.
+                cross join generate_series(
+                    1, length(leased.hashes),
+                    case
+                        when substring(ahead.hashes for length(leased.hashes)) = leased.hashes
+                            then greatest(length(leased.hashes) - 16, 16)
+                        else 16
+                    end) as wanted (first_byte)
                 where length(leased.hashes) > 16
                 offset 0
             ) as hit

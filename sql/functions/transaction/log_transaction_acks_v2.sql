@@ -16,7 +16,7 @@
 --             commits once.
 --             A request that names leases may ack a cursor that none of them holds only for settled
 --             messages (of an autoAck pop), and only if it has lost no lease.
---             Recognised batches go through log_ack_multi_v1 at once, the rest through
+--             Whole batches go through log_ack_multi_v1 at once, the rest through
 --             log_ack_by_hash_v1 one by one; transaction_head_v2 files what that hands over.
 --             Jobs go through job_transaction_acks_v2.
 -- Tables:     log_consumers (update), log_dlq, log_failures (insert), log_passed,
@@ -94,9 +94,11 @@ begin
         from (
                  select array_agg(p_acks[place].partition_id) as ids,
                         array_agg(p_acks[place].consumer_group) as groups,
-                        array_agg(p_acks[place].batch_end) as ends,
+                        array_agg(v_cursors[place].batch_end) as ends,
                         array_agg(v_workers[place]) as workers,
-                        array_agg(p_acks[place].batch_count) as counts
+                        array_agg(
+                            coalesce(p_acks[place].batch_count, length(p_acks[place].statuses))
+                        ) as counts
                  from unnest(v_whole) as place
              ) as batches,
              queen.log_ack_multi_v1(

@@ -16,7 +16,7 @@
 --             schema.sql describes the fields of each part.
 -- Returns:    one row, with the outcome or else a refusal. The outcome's lists are in input order:
 --             {"kv":[result as a JSON text],"timers":[{status,deliverUs,txn (hex),postpones}],
---             "pushes":[{id,base,atUs,accepted,unknownUs,behind}],
+--             "pushes":[{id,base,atUs,accepted,unknownUs,behind,told (hex)}],
 --             "acks":[as of log_transaction_acks_v2 or log_transaction_batches_v1]}
 -- Refusals:   are returned and not raised, so that keys and values do not reach the server's log.
 --             Places in a detail count from 0.
@@ -70,6 +70,7 @@ as $$
 declare
     c_duplicate constant int := 2; -- this and the next: statuses of log_push_multi_v1
     c_needs_size_check constant int := 3;
+    c_tell constant int := 256; -- hashes of one gap; few, because the outcome is stored
     c_ack_count constant int := cardinality(p_acks.partition_ids);
     -- A subscript into a field may scan its array from the start. One into a variable does not.
     c_offsets constant bigint[] := p_pushes.expected_offsets;
@@ -185,7 +186,7 @@ begin
         -- 6. Store the pushes. Try the shortcut first, unless a queue has maxSize.
         if cardinality(p_push_blobs) > 0 and cardinality(p_limits.queues) = 0 then
             v_pushes := queen.log_transaction_pushes_v1(
-                p_request_id, p_segments, p_push_blobs, p_pushes);
+                p_request_id, p_segments, p_push_blobs, p_pushes, c_tell);
         end if;
         if cardinality(p_push_blobs) > 0 and v_pushes is null then
             if 0 <= any (p_pushes.previous_offsets) then
@@ -199,6 +200,7 @@ begin
                            'base', pushed.base_offset,
                            'accepted', pushed.accepted,
                            'behind', pushed.behind,
+                           'told', encode(pushed.told, 'hex'),
                            'atUs', (extract(epoch from pushed.created_at) * 1000000)::bigint,
                            'unknownUs', (extract(epoch from pushed.unknown_at) * 1000000)::bigint)
                        order by pushed.ordinal),
@@ -215,7 +217,7 @@ begin
                        filter (where pushed.partition_id <> c_ids[pushed.ordinal])
             into v_pushes, v_found, v_limited, v_conflict, v_replaced
             from queen.log_push_multi_v1(
-                p_segments, p_push_blobs, p_request_id, p_retry => false, p_tell => 0,
+                p_segments, p_push_blobs, p_request_id, p_retry => false, p_tell => c_tell,
                 p_unlimited => cardinality(p_limits.queues) = 0) as pushed;
             if v_limited then
                 raise exception 'a queue has a size limit' using errcode = 'QT007';

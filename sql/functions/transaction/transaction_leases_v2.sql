@@ -6,6 +6,7 @@
 --                 request names it; else the lease whose last call this one may repeat; else ''.
 --                 NULL = a job, or all of its acks were in log_passed.
 --             p_whole    the places whose acks complete the holder's whole batch
+-- Tables:     those of transaction_names_batch_v1
 -- Raises:     QT002, as of log_transaction_acks_v2
 create or replace function queen.transaction_leases_v2(
     p_leases text[],
@@ -38,8 +39,10 @@ begin
             perform queen.transaction_ack_refuse_v1(i, 'invalid');
         end if;
         if p_holders[i] <> ''
-            and p_acks[i].batch_end = v_cursor.batch_end
             and v_cursor.committed < v_cursor.attempt_offset
+            and coalesce(
+                p_acks[i].batch_end = v_cursor.batch_end,
+                queen.transaction_names_batch_v1(p_acks[i], v_cursor))
         then
             p_whole := p_whole || i;
         end if;

@@ -28,6 +28,11 @@ select ok(not pg_temp.fuse_at('placed', '{c,b,d}', 3), 'the offsets of its ids, 
 select ok(not pg_temp.fuse_at('placed', '{b,c,d}', 4), 'the offsets of the next messages');
 select ok(pg_temp.fuse_at('placed', '{b,c,d}', 3), 'the offsets of its ids');
 
+select pg_temp.push('whole', 'p', '{a,b,c}'), pg_temp.push('whole', 'p', '{d,e,f,g}'), pg_temp.pop('whole', 'w', 6) \g /dev/null
+select ok(not pg_temp.fuse_at('whole', '{a,x,c}', 2), 'an unknown id between two known ones');
+select ok(not pg_temp.fuse_at('whole', '{a,b,c,d,e,f,g}', 6), 'the next messages, and one beyond the batch');
+select ok(pg_temp.fuse_at('whole', '{a,b,c,d,e,f}', 5), 'the whole batch');
+
 select pg_temp.push('q', 'p', '{a,b,c}'), pg_temp.push('q', 'p', '{d,e,f,g}'), pg_temp.pop('q', 'w', 6) \g /dev/null
 select is_empty($$select pg_temp.fuse('q', '{a}', 'other')$$, 'another lease');
 select is_empty($$select pg_temp.fuse('q', '{a}', 'w', gen_random_uuid()::text)$$, 'another tenant');

@@ -153,6 +153,9 @@ select alike(pg_temp.vouched('{a}', 0, 1, p_at => '2000-01-01', p_partition => '
 select alike(pg_temp.vouched('{a}', 2, 2, p_unknown => now(), p_partition => 'gap'), 'duplicate 0@0%', 'a gap, and a duplicate below the vouch');
 drop function queen.log_push_search_v1;
 select is(pg_temp.vouched('{x,y}', 0, 1, p_partition => 'gap'), 'queued 5, told cde', 'a clean gap is settled without the search');
+select pg_temp.push('q', 'gap', array(select 'other' || i from generate_series(1, 300) as i), 6) \g /dev/null
+select alike(pg_temp.vouched(array(select 'own' || i from generate_series(1, 300) as i), 0, 6, p_tell => 300, p_partition => 'gap'),
+             'queued 307%', 'so is a large one behind a large segment');
 
 select pg_temp.push('idle', 'p', '{a}'), pg_temp.age('idle', 'p', '2 hours');
 select is((select (accepted, told, behind, unknown_at between now() - interval '61 minutes' and now() - interval '59 minutes')::text

@@ -200,5 +200,22 @@ select is((pg_temp.txn('', string_agg(format('big%s@big a:dlq', n), '|'), p_dead
           'filing a dead letter does not copy those of other cursors')
 from generate_series(1, 20) as n;
 
+-- A batch that the ack registry does not know, because another host has delivered it.
+select pg_temp.push('far', 'p', '{a,b,c}'), pg_temp.push('far', 'p', '{d}'), pg_temp.push('far', 'p', '{e,f,g}'),
+       pg_temp.pop('far', 'w', 1), pg_temp.ack('far', 'w', 'a:completed'), pg_temp.pop('far', 'w', 4) \g /dev/null
+create function pg_temp.names_batch(p_ids text[], p_statuses text default 'cccc', p_errors jsonb default null) returns boolean language sql as $$
+    select queen.transaction_names_batch_v1(
+        row(1, c.partition_id, 'g', 'w', null, null, (select string_agg(pg_temp.hash(i), '') from unnest(p_ids) as i), p_statuses, p_errors), c)
+    from queen.log_cursor_v1(pg_temp.pid('far'), 'g') as c $$;
+select ok(pg_temp.names_batch('{b,c,d,e}'), 'a batch that begins and ends inside a segment');
+select ok(not pg_temp.names_batch('{b,c,d}', 'ccc'), 'a part of it');
+select ok(not pg_temp.names_batch('{a,b,c,d}') and not pg_temp.names_batch('{c,d,e,f}'), 'its neighbours');
+select ok(not pg_temp.names_batch('{b,c,x,e}'), 'another id');
+select ok(not pg_temp.names_batch('{b,c,d,e}', 'ccfc'), 'a nack');
+select ok(not pg_temp.names_batch('{b,c,d,e}', 'cccc', '{"offsets": "{1,2,3,9}"}'), 'offsets, which may be wrong');
+drop function queen.transaction_ack_v2;
+select is(pg_temp.acks('far@w b:completed c:completed d:completed e:completed'), 'far:released', 'it is acked without resolving each id');
+select is((select (committed, total_consumed)::text from queen.log_cursor_v1(pg_temp.pid('far'), 'g')), '(4,5)', 'and counted');
+
 select * from finish();
 rollback;
