@@ -21,6 +21,13 @@ uint64_t clock_mono_ms(void)
     return clock_mono_us() / 1000u;
 }
 
+uint64_t clock_thread_us(void)
+{
+    struct timespec used;
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+}
+
 int64_t clock_wall_us(void)
 {
     return (int64_t)clock_read_us(CLOCK_REALTIME);

@@ -8,6 +8,9 @@
 uint64_t clock_mono_us(void);
 uint64_t clock_mono_ms(void);
 
+/* The processor time of the calling thread. */
+uint64_t clock_thread_us(void);
+
 /* Wall clock, microseconds since 1970-01-01 UTC. */
 int64_t clock_wall_us(void);
 

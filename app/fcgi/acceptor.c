@@ -20,6 +20,7 @@ enum {
     ACCEPTOR_SILENCE_STOP_MS = 200, /* the same while stopping */
     ACCEPTOR_WATCH_MS = 1000,
     ACCEPTOR_WATCH_STOP_MS = 50,
+    ACCEPTOR_DEFER_MS = 10,     /* so long it leaves a connection to other workers */
     ACCEPTOR_PAUSE_MS = 100,    /* after an error, so that it cannot spin */
     ACCEPTOR_REPORT_MS = 10000, /* errors of accept are logged once in so long */
 };
@@ -47,6 +48,20 @@ static bool acceptor_wait(struct acceptor *a, int timeout_ms, bool listening)
     return fds[1].revents != 0 && !atomic_load(&a->stopping);
 }
 
+/* Whether there is a connection to accept. One that defers first waits for the others, unless it
+ * has just taken a connection that they have left. */
+static bool acceptor_next(struct acceptor *a, bool has_accepted)
+{
+    if (has_accepted && atomic_load(&a->defers))
+        return acceptor_wait(a, 0, true);
+    if (!acceptor_wait(a, -1, true))
+        return false;
+    if (!atomic_load(&a->defers))
+        return true;
+    (void)acceptor_wait(a, ACCEPTOR_DEFER_MS, false);
+    return acceptor_wait(a, 0, true);
+}
+
 static void acceptor_failed(struct acceptor *a, int error, uint64_t *reported_ms)
 {
     /* Another worker took it, the peer left, or we were interrupted. */
@@ -71,8 +86,9 @@ static void *acceptor_run(void *arg)
     (void)sigemptyset(&interrupt);
     (void)sigaddset(&interrupt, acceptor_signal());
     (void)pthread_sigmask(SIG_UNBLOCK, &interrupt, NULL);
-    while (!atomic_load(&a->stopping)) {
-        if (!acceptor_wait(a, -1, true))
+    for (bool has_accepted = false; !atomic_load(&a->stopping);) {
+        has_accepted = acceptor_next(a, has_accepted);
+        if (!has_accepted)
             continue;
         if (c == NULL)
             c = channel_new(a->server);
@@ -80,6 +96,7 @@ static void *acceptor_run(void *arg)
         int error = channel_accept(c);
         atomic_store(&a->busy_since_ms, 0);
         if (error != 0) {
+            has_accepted = false;
             acceptor_failed(a, error, &reported_ms);
             continue;
         }

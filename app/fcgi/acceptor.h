@@ -17,6 +17,7 @@ struct acceptor {
     size_t max;   /* connections */
     atomic_size_t connections; /* open ones, counted by whoever opens and closes them */
     atomic_bool stopping, ended;
+    atomic_bool defers; /* it first gives other workers the time to accept */
     /* When the current FCGX_Accept_r began (clock_mono_ms), 0 = none: it waits for a peer only. */
     _Atomic uint64_t busy_since_ms;
     struct loop_timer watch; /* engine: interrupts a thread that a silent peer holds up */

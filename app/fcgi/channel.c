@@ -115,7 +115,7 @@ void channel_close(struct channel *c)
     fcgi_server_check_drained(s);
 }
 
-/* Ends an idle connection of a stopping server with an empty STDERR record: nginx closes a kept
+/* Ends an idle connection with an empty STDERR record: nginx closes a kept
  * connection on which anything arrives, and skips the record if it has just sent a request. That
  * request is then served, and this is repeated. */
 static void channel_dismiss(struct channel *c)
@@ -133,10 +133,14 @@ void channel_finished(struct channel *c)
     c->stage = CHANNEL_IDLE;
     /* A descriptor that libfcgi has closed must not be touched: its number may be in use again.
      * Only the engine adds descriptors to its loop, so unwatching it is still safe here. */
-    if (c->fcgi.ipcFd < 0 || !channel_watch(c, EPOLLIN | EPOLLRDHUP))
+    if (c->fcgi.ipcFd < 0 || !channel_watch(c, EPOLLIN | EPOLLRDHUP)) {
         channel_close(c);
-    else if (c->server->stopping)
+    } else if (c->server->stopping) {
         channel_dismiss(c);
+    } else if (c->server->to_shed > 0) {
+        c->server->to_shed--;
+        channel_dismiss(c);
+    }
 }
 
 static bool channel_reads_at_once(const struct channel *c)

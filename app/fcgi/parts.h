@@ -20,6 +20,7 @@ struct fcgi_server {
     struct body_memory memory;
     size_t answer_bytes;              /* of large answers that nginx has not taken yet */
     struct channel_queue connections; /* by channel.link: adopted and not closed */
+    size_t to_shed;                   /* see fcgi_server_shed() */
     bool stopping;
     bool drained; /* reported */
     struct loop_task drained_task;

@@ -148,6 +148,17 @@ void fcgi_server_retire(struct fcgi_server *s)
     fcgi_server_check_drained(s);
 }
 
+void fcgi_server_shed(struct fcgi_server *s, size_t count)
+{
+    s->to_shed = count;
+    atomic_store(&s->acceptor.defers, count > 0);
+}
+
+bool fcgi_server_is_leaving(const struct fcgi_server *s)
+{
+    return s->stopping;
+}
+
 void fcgi_server_stop(struct fcgi_server *s)
 {
     body_memory_stop(&s->memory);

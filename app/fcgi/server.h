@@ -36,8 +36,15 @@ struct fcgi_server_config {
  * into an idle connection at any moment, so it is made to close them itself. */
 void fcgi_server_retire(struct fcgi_server *server);
 
-/* The same, but refuses requests that wait for memory. It may follow fcgi_server_retire(). The
- * application answers its parked requests itself. */
+/* Has nginx close the next `count` connections that have been answered, so that it opens others.
+ * Until the next call with 0, this server accepts only those that no other worker takes. */
+void fcgi_server_shed(struct fcgi_server *server, size_t count);
+
+/* Whether it has been retired or stopped. */
+bool fcgi_server_is_leaving(const struct fcgi_server *server);
+
+/* The same as fcgi_server_retire(), but refuses requests that wait for memory. It may follow that
+ * call. The application answers its parked requests itself. */
 void fcgi_server_stop(struct fcgi_server *server);
 void fcgi_server_free(struct fcgi_server *server);
 

@@ -37,12 +37,12 @@ void watchdog_look(struct watchdog *dog, const struct settings *settings)
 {
     static const char *const names[] = {
         [SLOT_WORKER] = "worker", [SLOT_FLUSHER] = "flusher", [SLOT_KEEPER] = "keeper"};
-    uint64_t limit_ms = liveness_limit_ms(settings);
     struct slot_info slot;
     if (!watchdog_attach(dog, settings))
         return;
     for (uint32_t i = 0; slot_read(dog->shm, i, &slot); i++) {
         struct watched *watched = &dog->slots[i];
+        uint64_t limit_ms = liveness_limit_of_slot(&slot, settings);
         if (!slot.alive || watched_has_progressed(watched, &slot)) {
             watched->idle_looks = 0;
         } else if (++watched->idle_looks * WATCHDOG_LOOK_MS >= limit_ms) {

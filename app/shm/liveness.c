@@ -28,6 +28,11 @@ uint64_t liveness_limit_ms(const struct settings *settings)
     return ms < LEAST_LIMIT_MS ? LEAST_LIMIT_MS : ms > MOST_LIMIT_MS ? MOST_LIMIT_MS : (uint64_t)ms;
 }
 
+uint64_t liveness_limit_of_slot(const struct slot_info *slot, const struct settings *settings)
+{
+    return slot->gathers ? LEAST_LIMIT_MS : liveness_limit_ms(settings);
+}
+
 const char *liveness_name(enum liveness liveness)
 {
     static const char *const names[] = {"stopped", "stalled", "running"};

@@ -19,6 +19,9 @@ enum liveness liveness_of(struct shm *shm, enum slot_kind kind);
  * QUEEN_STMT_TIMEOUT_MS, but between 5 and 30 s. */
 uint64_t liveness_limit_ms(const struct settings *settings);
 
+/* The same for one process. A worker that has gathered the host's load gets only the 5 s. */
+uint64_t liveness_limit_of_slot(const struct slot_info *slot, const struct settings *settings);
+
 const char *liveness_name(enum liveness liveness);
 
 #endif

@@ -225,6 +225,7 @@ bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out)
         out->kind = (enum slot_kind)atomic_load(&cell->kind);
         out->pid = atomic_load(&cell->pid);
         start_time = atomic_load(&cell->start_time);
+        out->gathers = atomic_load(&cell->counters.gathers) != 0;
         out->heartbeat_ms = beat = atomic_load(&cell->heartbeat_ms);
     } while (out->generation != atomic_load(&cell->generation));
     uint64_t now = clock_mono_ms();
@@ -279,6 +280,26 @@ struct slot_shortage slot_shortage(struct shm *shm)
     return sum;
 }
 
+struct slot_load slot_load(const struct slot *own)
+{
+    struct slot_load sum = {0};
+    uint64_t now = clock_mono_ms();
+    for (uint32_t i = 0; i < own->shm->worker_slots; i++) {
+        struct slot_cell *cell = slot_cell(own->shm, i);
+        if (i == own->index)
+            sum.in_use_before = sum.in_use;
+        if (atomic_load(&cell->kind) == SLOT_FREE ||
+            atomic_load(&cell->heartbeat_ms) + 3 * SLOT_HEARTBEAT_MS / 2 < now)
+            continue;
+        sum.engine_permille += counter_read(&cell->counters.engine_permille);
+        sum.workers++;
+        sum.running += counter_read(&cell->counters.running);
+        sum.in_use += counter_read(&cell->counters.in_use);
+        sum.overloaded += counter_read(&cell->counters.overloaded);
+    }
+    return sum;
+}
+
 uint64_t slot_parked(struct shm *shm, uint32_t index)
 {
     if (index >= slot_count_all(shm))
@@ -317,6 +338,11 @@ uint64_t slot_keeper_looks(struct shm *shm)
 bool slot_hosts_listen(struct shm *shm)
 {
     return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.hosts_listening) != 0;
+}
+
+bool slot_has_peers(struct shm *shm)
+{
+    return counter_read(&slot_cell(shm, slot_keeper(shm))->counters.has_peers) != 0;
 }
 
 bool slot_hosts_wait(struct shm *shm)

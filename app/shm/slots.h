@@ -48,6 +48,7 @@ struct slot_info {
     uint64_t heartbeat_ms, heartbeat_age_ms;
     uint64_t age_ms; /* of the process; 0 when it is not alive */
     bool alive;
+    bool gathers; /* a worker that has the load of spare ones too */
 };
 /* Copies the state of slot `index`; false behind the last. No lock: its holder may be frozen. */
 [[nodiscard]] bool slot_read(struct shm *shm, uint32_t index, struct slot_info *out);
@@ -77,6 +78,14 @@ struct slot_shortage {
 };
 struct slot_shortage slot_shortage(struct shm *shm);
 
+/* The gauges of the workers that have not missed a heartbeat, summed without the lock. */
+struct slot_load {
+    uint64_t workers;
+    uint64_t engine_permille, running, in_use, overloaded;
+    uint64_t in_use_before; /* in the slots before the caller's */
+};
+struct slot_load slot_load(const struct slot *own);
+
 /* How long the flusher has not written its heartbeat; 0 when there is none. */
 uint64_t slot_flusher_silence_ms(struct shm *shm);
 /* Index of the keeper's slot, the last of all. */
@@ -87,6 +96,8 @@ uint64_t slot_keeper_looks(struct shm *shm);
 bool slot_hosts_listen(struct shm *shm);
 /* Its hosts_waiting gauge: polls wait on one of those hosts. */
 bool slot_hosts_wait(struct shm *shm);
+/* Its has_peers gauge: its last look has found another host on the database. */
+bool slot_has_peers(struct shm *shm);
 
 /* Sum over all slots, plus the host-wide total of dead ones. */
 void slot_counters_sum(struct shm *shm, struct slot_counters *out);

@@ -15,6 +15,7 @@
 #include "worker/access/gate.h"
 #include "worker/ack/ack.h"
 #include "worker/admission/admission.h"
+#include "worker/admission/gathering.h"
 #include "worker/append/push_call.h"
 #include "worker/core/decline.h"
 #include "worker/core/group_activity.h"
@@ -71,6 +72,7 @@ static void worker_answered(struct request *r, int status, struct slice body, vo
     /* No failure: another host answers it, or no client has sent it. */
     if (status == STATUS_DECLINED || (status == 405 && decline_is_check(r)))
         return;
+    gathering_note_answer(worker);
     status = admission_answered(r, status, body);
     audit_answered(r, status);
     observe_answer(worker, r, status, body);
@@ -276,6 +278,7 @@ static bool worker_start(struct worker_process *p, struct err *err)
     p->heartbeat.fire = worker_heartbeat;
     p->drain_limit.fire = worker_drain_limit;
     worker_heartbeat(&p->heartbeat);
+    gathering_start(w, config.max_connections);
     return true;
 }
 

@@ -22,6 +22,7 @@ struct admission {
     struct entrance entrances[WORK_KINDS][2];
     uint64_t large_fetch_ms; /* when the last one started */
     uint64_t large_page_ms;  /* when the last one ended */
+    bool is_strained;        /* see admission_take_strain() */
     void (*dispatch)(struct request *r);
 };
 
@@ -143,10 +144,34 @@ static bool ticket_may_start(const struct ticket *t)
 static struct ticket *ticket_from_line(struct line_place *place)
 {
     struct ticket *t = TABLE_OWNER(place, struct ticket, place);
+    admission_note_wait(t->w, place->since_ms);
     t->waiting = false;
     t->entrance->waiting--;
     atomic_fetch_sub(&t->w->slot.counters->admission_waiting, 1);
     return t;
+}
+
+size_t admission_running(const struct worker *w)
+{
+    size_t units = 0;
+    for (enum work work = 0; work < WORK_KINDS; work++) {
+        const struct entrance *entrances = w->admission->entrances[work];
+        units += entrances[0].running.units + entrances[1].running.units;
+    }
+    return units;
+}
+
+void admission_note_wait(struct worker *w, uint64_t since_ms)
+{
+    if (loop_now_ms(w->loop) - since_ms > (uint64_t)w->settings.admit_wait_ms / 4)
+        w->admission->is_strained = true;
+}
+
+bool admission_take_strain(struct worker *w)
+{
+    bool is_strained = w->admission->is_strained;
+    w->admission->is_strained = false;
+    return is_strained;
 }
 
 static bool place_may_start(struct line_place *place)
@@ -207,6 +232,7 @@ static void ticket_wait(struct ticket *t)
 {
     if (!lines_join(&t->w->admission->lines, &t->place, ticket_line(t),
                     t->resumed || work_rules(t->work)->patient, ticket_most_places(t))) {
+        t->w->admission->is_strained = true;
         if (!t->sent_back) /* nginx would take the tenant's small bodies for this line's */
             shedding_note(t->w->admission->shedding, t->r);
         ticket_refuse(t, REFUSED_BACKLOG);

@@ -9,6 +9,17 @@
 /* After the lanes were made. dispatch() calls the handler of a request whose body has been read. */
 void admission_start(struct worker *w, void (*dispatch)(struct request *r));
 
+/* The requests that have started, except for pops and parked polls. A large body counts as
+ * several (running.h). */
+size_t admission_running(const struct worker *w);
+
+/* A request leaves a line, in which it has waited since then. */
+void admission_note_wait(struct worker *w, uint64_t since_ms);
+
+/* Whether, since the last call, a request has found its line full, or has waited there for a
+ * quarter of the longest wait. */
+bool admission_take_strain(struct worker *w);
+
 /* Ends, at once or later, in request_admit() or a 429. All calls below need a request that has
  * entered, unless they say otherwise. */
 void admission_enter(struct worker *w, struct request *r, enum work work,

@@ -149,6 +149,7 @@ struct pop_call {
     struct pop_caller *caller;
     enum pop_state state;
     struct fair_entry entry; /* in a line, a wait set or `naming`, as the state says */
+    uint64_t queued_ms;      /* since when it has been in that line */
     struct uuid lease_id;    /* that its next claim will use */
     char lease_text[UUID_TEXT_SIZE];
 

@@ -1,6 +1,7 @@
 /* The order in which queued calls get their turns. */
 #include "worker/pop/claim/pop_line.h"
 
+#include "worker/admission/admission.h"
 #include "worker/pop/claim/pop_size.h"
 
 enum { SENDING_LINES = POP_LINE_REFRESH };
@@ -74,6 +75,7 @@ void pop_line_add(enum pop_line_id id, struct pop_call *call, bool front)
     else
         fair_append(&queue->calls, &call->entry);
     line->calls++;
+    call->queued_ms = loop_now_ms(call->w->loop);
     pacer_arrived(&line->pacer, 1);
     loop_task_queue(call->w->loop, &line->fire_task);
 }
@@ -86,6 +88,7 @@ void pop_line_remove(struct pop_call *call)
     bool had_turn = call == pop_line_next(line);
     fair_remove(&call->entry);
     line->calls--;
+    admission_note_wait(call->w, call->queued_ms);
     if (queue->calls.length == 0) {
         fair_remove(&queue->entry);
         fair_close(&line->queues, &queue->calls);
