@@ -207,6 +207,8 @@ static void committer_gather(struct committer *c, enum ack_kind finished, size_t
 {
     const struct flight *next = committer_waiting(c);
     bool can_join = next == NULL || (next->kind == finished && TAILQ_NEXT(next, link) == NULL);
+    if (slot_has_peers(c->shm))
+        pacer_among_hosts(&c->pacer);
     if (can_join && pacer_gather(&c->pacer, answered))
         slot_count(&c->counters->gather_waits, 1);
 }

@@ -60,6 +60,7 @@ static bool peers_note(struct peers *peers, const char *note, bool holds)
 static void peers_conclude(struct peers *peers, const PGresult *r, uint64_t now)
 {
     bool is_open = pg_is_null(r, 0, 0), has_peers = !is_open && pg_get_bool(r, 0, 0);
+    atomic_store(&peers->keeper->slot.counters->has_peers, has_peers);
     if (has_peers) {
         peers->doubted_ms = now;
         if (peers_note(peers, SPOOL_HAS_PEERS, true))

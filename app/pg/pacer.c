@@ -145,6 +145,12 @@ void pacer_shared(struct pacer *f)
     f->shared = PACER_SHARED_STATEMENTS;
 }
 
+void pacer_among_hosts(struct pacer *f)
+{
+    if (!pacer_commits_slowly(f))
+        pacer_shared(f);
+}
+
 /* No statement is faster than its commit. A slower one may only have had more work or a busy
  * server, so it raises the estimate by little, and a large one by less. */
 static void pacer_measure(struct pacer *f, uint64_t took_us, size_t requests)

@@ -12,6 +12,8 @@
  *     have the disk to themselves, and would then only delay each other.
  *   - Larger statements, several workers: it waits too. Each worker sees only a part of the load,
  *     and would commit that more often.
+ *   - Larger statements, several hosts, fast commits: the same. Slow commits gather enough by
+ *     themselves, and the wait would be long.
  *
  * Only some loads gain from an early start or from waiting for clients, so each is a trial that
  * pauses when it fails. */
@@ -77,6 +79,8 @@ void pacer_ended(struct pacer *f);
 bool pacer_gather(struct pacer *f, size_t requests);
 /* Somebody else commits a part of the same load. */
 void pacer_shared(struct pacer *f);
+/* Another host may do so. That counts only while commits are fast. */
+void pacer_among_hosts(struct pacer *f);
 void pacer_arrived(struct pacer *f, size_t requests);
 
 #endif

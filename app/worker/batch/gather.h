@@ -1,4 +1,4 @@
-/* pacer_gather() for a worker, which may share its load with the other workers of its host. */
+/* pacer_gather() for a worker, which may share its load with other workers and hosts. */
 #ifndef WORKER_GATHER_H
 #define WORKER_GATHER_H
 
@@ -13,6 +13,8 @@ static inline void worker_gather(struct worker *w, struct pacer *pacer, enum sha
 {
     if (turn_alternates(w->shm, load, &w->slot))
         pacer_shared(pacer);
+    if (slot_has_peers(w->shm))
+        pacer_among_hosts(pacer);
     if (pacer_gather(pacer, requests))
         WORKER_COUNT(w, gather_waits, 1);
 }

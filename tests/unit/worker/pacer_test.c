@@ -52,9 +52,19 @@ static void waiting_ends_with_the_load(void **)
     assert_int_equal(pacer.expected, 0);
 }
 
+static void hosts_wait_only_while_commits_are_fast(void **)
+{
+    struct pacer fast = {.commit_us = 500}, slow = {.commit_us = 5000};
+    pacer_among_hosts(&fast);
+    assert_true(pacer_gather(&fast, 8));
+    pacer_among_hosts(&slow);
+    assert_int_equal(slow.shared, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_workers_that_share_a_load_wait),
+                                       cmocka_unit_test(hosts_wait_only_while_commits_are_fast),
                                        cmocka_unit_test(waiting_ends_with_the_load)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
