@@ -17,10 +17,10 @@ const WRITES = sized(40, 300); // before each fault
 let hosts, pooled;
 
 before(async () => {
-    const direct = new Queen(await startInstance({ workers: 2, defaultPause: true }));
+    const direct = new Queen(await startInstance({ workers: sized(2, 4), defaultPause: true }));
     hosts = [direct];
     await slowCommits(direct.instance, 'late');
-    pooled = await startPooledHost(direct.instance, 'transaction', {});
+    pooled = await startPooledHost(direct.instance, 'transaction', {}, sized(1, 4));
     hosts.push(pooled.queen);
 });
 

@@ -17,8 +17,8 @@ const KEYS = sized(20, 100);
 let direct, pooled, ledger;
 
 before(async () => {
-    direct = new Queen(await startInstance({ workers: 1, defaultPause: true }));
-    pooled = await startPooledHost(direct.instance, 'transaction');
+    direct = new Queen(await startInstance({ workers: sized(1, 4), defaultPause: true }));
+    pooled = await startPooledHost(direct.instance, 'transaction', {}, sized(1, 4));
     for (const queue of QUEUES) {
         await direct.configure(queue, { profile: 'jobs', jobHistory: queue === QUEUES[0], leaseTime: 3, retryDelay: RETRY_DELAY, retryLimit: 100, maxDeliveries: 0 });
     }

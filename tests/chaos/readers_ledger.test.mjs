@@ -19,9 +19,9 @@ const env = { QUEEN_FALLBACK_POLL_MS: '200' };
 let direct, pooled, ledger;
 
 before(async () => {
-    direct = new Queen(await startInstance({ workers: 1, defaultPause: true, env }));
+    direct = new Queen(await startInstance({ workers: sized(1, 4), defaultPause: true, env }));
     await gateClaims(direct.instance);
-    pooled = await startPooledHost(direct.instance, 'transaction', { ...env, QUEEN_SHARE_CONNECTIONS: 'true' });
+    pooled = await startPooledHost(direct.instance, 'transaction', { ...env, QUEEN_SHARE_CONNECTIONS: 'true' }, sized(1, 4));
 });
 
 after(async () => {

@@ -15,10 +15,12 @@ export const GROUP = 'chaos';
 const STYLES = [{ batch: 50, partitions: 2 }, { batch: 1 }, { batch: 50, partitions: 2 }, { batch: 1 }, { batch: 4, each: true }, { batch: 1 }];
 
 export class Load {
-    constructor(instance, { producers = 4, partitionsEach = 3, consumers = 12, itemsEach = 4, patienceMs = 30000 } = {}) {
+    /* others: further hosts on the instance's database. The requests go to all in turn, as behind a balancer. */
+    constructor(instance, { producers = 4, partitionsEach = 3, consumers = 12, itemsEach = 4, patienceMs = 30000, others = [] } = {}) {
         this.instance = instance;
         this.queue = `chaos-${randomBytes(6).toString('hex')}`;
-        this.client = new Client(instance.url, { timeoutMs: 40000 });
+        this.clients = [instance, ...others].map(({ url }) => new Client(url, { timeoutMs: 40000 }));
+        this.requests = 0;
         this.producers = producers;
         this.partitionsEach = partitionsEach;
         this.consumers = consumers;
@@ -32,6 +34,10 @@ export class Load {
         this.producing = true;
         this.consuming = true;
         this.abandoned = false;
+    }
+
+    get client() {
+        return this.clients[this.requests++ % this.clients.length];
     }
 
     start() {
@@ -160,7 +166,7 @@ export class Load {
         await until(() => Date.now() > deadline || drained(), 'the last delivery', Infinity);
         this.consuming = false;
         await Promise.all(this.tasks);
-        this.client.close();
+        for (const client of this.clients) client.close();
         assert.equal(this.violations.length, 0, `${this.violations.length} violations: ${this.violations.slice(0, 5).join('; ')}; ${JSON.stringify(this.counts)}`);
         assert.equal(open().length, 0, `pushed with a 201 and never delivered: ${JSON.stringify(open())}`);
         await this.checkStored();
@@ -173,7 +179,7 @@ export class Load {
         this.producing = false;
         this.consuming = false;
         this.abandoned = true;
-        this.client.close();
+        for (const client of this.clients) client.close();
     }
 
     /* Partitions whose cursor has not reached the end. */

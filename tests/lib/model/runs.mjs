@@ -10,7 +10,7 @@ import { floorViolations, watchFloors } from '../internals/job_floors.mjs';
 import { skipTurns } from '../internals/suspects.mjs';
 import { startPooledHost } from '../pooled_host.mjs';
 import { Queen } from '../queen.mjs';
-import { SOAK } from '../soak.mjs';
+import { sized, SOAK } from '../soak.mjs';
 import { FALLBACK_POLL_MS } from './options.mjs';
 
 const FULL_WALKS = 12;
@@ -42,13 +42,13 @@ export async function withTwoHosts({ pooler, ...env }, action) {
     const hosts = [];
     let pooled;
     try {
-        const instance = await startInstance({ defaultPause: true, env });
+        const instance = await startInstance({ workers: sized(2, 4), defaultPause: true, env });
         hosts.push(new Queen(instance));
         await watchFloors(instance);
         await skipTurns(instance);
         const QUEEN_DATABASE_URL = `host=${instance.runDir}/postgres user=queen dbname=queen`;
-        if (pooler) pooled = await startPooledHost(instance, pooler, env);
-        else hosts.push(new Queen(await startInstance({ workers: 1, defaultPause: true, env: { ...env, QUEEN_DATABASE_URL } })));
+        if (pooler) pooled = await startPooledHost(instance, pooler, env, sized(1, 4));
+        else hosts.push(new Queen(await startInstance({ workers: sized(1, 4), defaultPause: true, env: { ...env, QUEEN_DATABASE_URL } })));
         await action(pooled ? [...hosts, pooled.queen] : hosts);
         assert.equal(await floorViolations(instance), '', "open rows that were due before their cursor's floor");
     } finally {
