@@ -237,14 +237,16 @@ describe('the counters of queues and groups', () => {
         await expect(queue, [2, 1, 1]);
     });
 
-    it('are in a scrape that a new worker takes before it has connected', async () => {
+    it('are in a scrape that a new worker takes before it has connected', async (t) => {
         const queue = await filled('ab');
         await expect(queue, [2, undefined, undefined]);
+        far.relay.latencyMs = 50; // so the scrape arrives first
+        t.after(() => { far.relay.latencyMs = 0; });
         await until(async () => {
-            const workers = c.instance.pids().worker;
+            const workers = far.instance.pids().worker;
             signal(workers, 'SIGKILL');
             await until(() => workers.every((pid) => !existsSync(`/proc/${pid}`)), 'the worker has ended');
-            return (await shown(queue))[0] === 2;
+            return (await shown(queue, 'g', far))[0] === 2;
         }, 'the first scrape of a new worker is whole');
     });
 
