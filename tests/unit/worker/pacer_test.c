@@ -10,7 +10,8 @@
 #include <cmocka.h>
 
 static struct turn_cell cells[TURN_CELLS];
-static struct shm shm = {.turns = cells};
+static struct slot_cell keeper; /* with a cell_size of 0, it stands for every slot */
+static struct shm shm = {.turns = cells, .cells = (char *)&keeper};
 static struct slot_counters counters;
 
 /* Arrivals that a worker waits for after one statement. */
@@ -41,6 +42,16 @@ static void only_workers_that_share_a_load_wait(void **)
     assert_int_equal(awaited(0, SHARED_PUSHES, 100, 0), 0); /* a large batch */
 }
 
+static void a_lone_worker_waits_if_its_host_has_peers(void **)
+{
+    (void)awaited(0, SHARED_CLAIMS, 10, 0);
+    assert_int_equal(awaited(0, SHARED_CLAIMS, 10, 3), 0);
+    keeper.counters.has_peers = 1;
+    assert_int_equal(awaited(0, SHARED_CLAIMS, 10, 3), 7);
+    assert_int_equal(awaited(0, SHARED_CLAIMS, 1, 0), 0);
+    keeper.counters.has_peers = 0;
+}
+
 static void waiting_ends_with_the_load(void **)
 {
     struct pacer pacer = {0};
@@ -64,6 +75,7 @@ static void hosts_wait_only_while_commits_are_fast(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_workers_that_share_a_load_wait),
+                                       cmocka_unit_test(a_lone_worker_waits_if_its_host_has_peers),
                                        cmocka_unit_test(hosts_wait_only_while_commits_are_fast),
                                        cmocka_unit_test(waiting_ends_with_the_load)};
     return cmocka_run_group_tests(tests, NULL, NULL);
