@@ -190,7 +190,9 @@ void metrics_handle_prometheus(const struct route_call *c)
     scrape->job.build = scrape_build;
     scrape->job.done = scrape_done;
     scrape->job.deadline_ms = loop_now_ms(w->loop) + named_timer_ms("scrape", DATABASE_DEADLINE_MS);
-    if (pg_lane_in_outage(w->admin_lane))
+    /* A new worker has no connection yet either, but has not failed to get one. */
+    struct pg_shortage lanes = pg_lanes_shortage();
+    if (!pg_lane_connected(w->admin_lane) && lanes.at_limit + lanes.other > 0)
         scrape_done(&scrape->job, &(struct pg_outcome){.status = PG_NOT_SENT});
     else
         pg_lane_submit(w->admin_lane, &scrape->job);

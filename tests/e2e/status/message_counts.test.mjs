@@ -7,6 +7,7 @@ import { useFarHost } from '../../lib/far_host.mjs';
 import { signal } from '../../lib/instance.mjs';
 import { expireLeases } from '../../lib/internals/cursors.mjs';
 import { measureCounts } from '../../lib/internals/message_counts.mjs';
+import { holding, SCRAPE } from '../../lib/internals/named_timers.mjs';
 import { appendedCount, dropPartition, sweepPartitions } from '../../lib/internals/partitions.mjs';
 import { ackOf, wide } from '../../lib/jobs.mjs';
 import { QUEUE_MODE, until, useQueen } from '../../lib/queen.mjs';
@@ -19,8 +20,8 @@ import { FIFO, SqsQueue } from '../../lib/sqs_queue.mjs';
 const GROUP = { consumerGroup: 'g', subscriptionMode: 'all' };
 
 describe('the counters of queues and groups', () => {
-    const c = useQueen({ workers: 1, env: { QUEEN_SQS: 'true' } });
-    const far = useFarHost(c, { workers: 1 });
+    const c = useQueen({ workers: 1, env: { ...holding(SCRAPE), QUEEN_SQS: 'true' } });
+    const far = useFarHost(c, { workers: 1, env: holding(SCRAPE) });
     const scrape = async (host = c) => (await host.queen.get('/metrics/prometheus')).text;
     const take = (queue, ids, more) => c.queen.take(queue, [...ids], { ...GROUP, batch: ids.length, ...more });
     async function ok(request) {
