@@ -13,7 +13,8 @@ const NORTH = randomUUID(), SOUTH = randomUUID();
 
 async function servePrefix(instance, prefix) {
     const file = `${instance.runDir}/nginx.conf`, [master, ...oldWorkers] = instance.pids().nginx;
-    fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('server_name _;', `set $queen_prefix ${prefix};`));
+    fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('server_name _;', `set $queen_prefix ${prefix};`)
+        .replace('set $queen_admitted $request_uri;', 'set $queen_admitted $queen_target;'));
     process.kill(master, 'SIGHUP');
     await until(() => !instance.pids().nginx.some((pid) => oldWorkers.includes(pid)), 'nginx reloads');
 }
